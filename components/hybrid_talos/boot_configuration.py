@@ -47,7 +47,8 @@ _AT_ONCE_OF_FEATURES = (
     "nodeAddressSortAlgorithm",
 )
 
-_AT_START_OF_ETCD = ("image", "extraArgs")
+_AT_START_OF_ETCD = ("image", "extraArgs", "$patch")
+"""With the last one a patch deletes the whole section, the others too."""
 
 
 class Digests(NamedTuple):

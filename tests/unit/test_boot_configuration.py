@@ -57,8 +57,9 @@ def test_a_reboot(patch: str) -> None:
     assert changed(patch) == (True, True)
 
 
-def test_a_patch_that_only_talos_merges_may_need_one() -> None:
-    assert changed("machine: {udev: {$patch: delete}}") == (True, True)
+@pytest.mark.parametrize("patch", ["machine: {udev: {$patch: delete}}", "cluster: {etcd: {$patch: delete}}"])
+def test_a_patch_that_only_talos_merges_may_need_one(patch: str) -> None:
+    assert changed(patch) == (True, True)
 
 
 @pytest.mark.parametrize(
