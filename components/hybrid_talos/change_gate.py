@@ -137,7 +137,8 @@ def _etcd_problem(cluster: Cluster, machine: Machine, etcd: Etcd, reboots: bool)
         # One that answers and has not started etcd takes nothing away.
         if machine.address in etcd.waiting:
             return None
-        return f"{machine.name} does not answer, so it is not known whether it is a member of etcd"
+        why = f" ({etcd.silent[machine.address]})" if machine.address in etcd.silent else ""
+        return f"{machine.name} does not answer, so it is not known whether it is a member of etcd{why}"
     reason = life_plan.whole_problem(etcd.voters, machine.address)
     if reason or not reboots:
         return reason

@@ -1,7 +1,7 @@
 """What all work on a running cluster has in common: its machines, a look at etcd, and waiting with a limit."""
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 
@@ -106,12 +106,12 @@ class Etcd:
     """Why nothing is known of a cluster that was born: no quorum, or nobody answers."""
     waiting: frozenset[str] = frozenset()
     """With nobody born: addresses of those that answer and have not started etcd."""
-    silent: frozenset[str] = frozenset()
-    """With nobody born: addresses of those that do not answer, so that it is not certain."""
+    silent: Mapping[str, str] = field(default_factory=dict)
+    """With nobody born: what was heard of those that do not answer, by address, so that it is not certain."""
 
     def unborn_but(self, address: str) -> str | None:
         """Return why it is not certain that the cluster was never started, whatever the one at ``address`` says."""
-        unknown = sorted(self.silent - {address})
+        unknown = sorted(self.silent.keys() - {address})
         return f"{', '.join(unknown)} does not answer, and may have started etcd" if unknown else None
 
 
@@ -142,7 +142,7 @@ def look_at_etcd(cluster: Cluster) -> Etcd:
     if started:
         return Etcd(problem="etcd has no quorum: " + "; ".join([*started, *silent.values()]))
     if waiting:
-        return Etcd(born=False, waiting=frozenset(waiting), silent=frozenset(silent))
+        return Etcd(born=False, waiting=frozenset(waiting), silent=silent)
     return Etcd(problem="no control plane answers: " + "; ".join(silent.values()))
 
 

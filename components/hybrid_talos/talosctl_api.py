@@ -8,7 +8,7 @@ may be empty and may hold spaces.
 import json
 import re
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import replace
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -298,9 +298,11 @@ class TalosctlApi:
             # It answered for itself: nobody else knows better.
             raise
         except Unreachable:
-            if not others:
-                raise
-            return call(others)
+            if others:
+                # Control planes without a configuration refuse for themselves, which says nothing of this machine.
+                with suppress(NotOfThisCluster):
+                    return call(others)
+            raise
 
 
 def table(printed: str, columns: Iterable[str]) -> list[dict[str, str]]:

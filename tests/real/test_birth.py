@@ -10,10 +10,11 @@ from typing import Any
 
 import pytest
 import yaml
-from hybrid_talos import etcd_bootstrap, life_props
+from hybrid_talos import change_gate, etcd_bootstrap, life_props
 from hybrid_talos.cluster_work import look_at_etcd
 from hybrid_talos.etcd_joins import Joins
 from hybrid_talos.talos_calls import Machine as Known
+from hybrid_talos.talos_calls import Unreachable
 from hybrid_talos.work_provider import WorkError
 from talos_cluster import CONTROL_PLANES, Cluster
 
@@ -71,6 +72,23 @@ def test_a_cluster_is_started_while_its_machines_still_install(empty: Cluster) -
     empty.wait_ready()
     assert bootstraps(empty) == {"cp-2": 1}
     assert len(empty.nodes.etcds()) == 1
+
+
+def test_the_first_machine_is_not_taken_for_the_others_that_have_no_configuration_yet(tmp_path: Path) -> None:
+    rack = Cluster(tmp_path, tools.provide().talosctl.path, CONTROL_PLANES)
+    with rack.nodes:
+        rack.wait("maintenance")
+        rack.generate()
+        # As a run leaves it that has lost the answer to this.
+        rack.apply_first("cp-1")
+        rack.nodes.wait("cp-1 runs", lambda nodes: nodes["cp-1"].phase == "running" and nodes["cp-1"].online)
+        with life_props.cluster_of({**props(rack), "health_minutes": 0.2}) as cluster:
+            first = cluster.members[0]
+            change_gate.first_gate(cluster, first, "")
+            assert look_at_etcd(cluster).waiting == {member.address for member in cluster.members}
+            rack.nodes.power_off("cp-1")
+            with pytest.raises(Unreachable):
+                cluster.talos.status(first)
 
 
 def test_a_bootstrap_whose_answer_is_lost_is_adopted(empty: Cluster) -> None:
