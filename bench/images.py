@@ -193,7 +193,7 @@ def _print_times(console: Console, image: Image, times: dict[str, list[Any]], ro
     ours = {kind: [upload.seconds for upload in times[kind]] for kind in KINDS}
     chain = [sum(steps) for steps in times["chain"]]
     compared = (
-        ("xz", "xz -dc | wc -c alone", times["alone"], AIM_XZ_ALONE),
+        ("xz", "xz -dc | wc -c", times["alone"], AIM_XZ_ALONE),
         ("xz", "xz, qemu-img, azcopy", chain, AIM_XZ_CHAIN),
         ("zst", "xz, qemu-img, azcopy", chain, AIM_ZST_CHAIN),
     )

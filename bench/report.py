@@ -28,14 +28,15 @@ class Figure:
     what: str
     against: str
     ratio: float
-    aim: float
+    aim: float | None
+    """None for what is only shown."""
     took: str = ""
     """What both took on the machine that measured."""
 
     @property
     def held(self) -> bool:
         """Whether the aim is reached."""
-        return self.ratio <= self.aim
+        return self.aim is None or self.ratio <= self.aim
 
 
 def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
@@ -46,8 +47,7 @@ def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
     kept.write_text(json.dumps(known, indent=2) + "\n")
     figures = [Figure(**one) for each in known.values() for one in each]
     rows = [
-        f"| {one.ratio:.2f} | {one.aim:.2f} | {'yes' if one.held else '**no**'} "
-        f"| {one.what} | {one.against.replace('|', _PIPE)} | {one.took} |"
+        f"| {one.ratio:.2f} | {_verdict(one)} | {one.what} | {one.against.replace('|', _PIPE)} | {one.took} |"
         for one in figures
     ]
     machine = f"{os.cpu_count()} cores and Python {platform.python_version()}"
@@ -62,8 +62,8 @@ def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
                 "",
                 "Lower is better, and the aim is an upper limit. Of several rounds the ratio is the median of their",
                 "ratios; `took` has the medians of the two sides. Raw resources are declared without our components.",
-                "Rows with a range, such as 100 to 500, are slopes of previews on the real engine; other rows about",
-                "pools are of the program alone, under Pulumi's mocks.",
+                "Rows with a range, such as 100 to 500, are slopes of the previews below them, on the real engine;",
+                "other rows about pools are of the program alone, under Pulumi's mocks.",
                 "",
                 "![Each ratio as a part of its aim](figures.svg)",
                 "",
@@ -77,22 +77,27 @@ def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
     drawing(figures).save_svg(str(folder / "figures.svg"))
 
 
+def _verdict(figure: Figure) -> str:
+    return "none | " if figure.aim is None else f"{figure.aim:.2f} | {'yes' if figure.held else '**no**'}"
+
+
 def drawing(figures: Sequence[Figure]) -> svg.Drawing:
     """Return a bar for each figure, as a part of its aim, which is the same line for all."""
-    width, height = _LABELS + _BARS + 90, _TOP + _ROW * len(figures) + 14
+    aimed = [(one, one.aim) for one in figures if one.aim is not None]
+    width, height = _LABELS + _BARS + 90, _TOP + _ROW * len(aimed) + 14
     drawn = svg.Drawing(width, height, font_family=_FONT)
     drawn.append(svg.Rectangle(0, 0, width, height, fill="#ffffff"))
     names = [one.what for one in figures]
     aim_x = _LABELS + _BARS * _AIM_AT
     drawn.append(svg.Text("the aim", 12, aim_x, _TOP - 16, text_anchor="middle", fill="#5f6c7b"))
-    for index, one in enumerate(figures):
+    for index, (one, aim) in enumerate(aimed):
         top = _TOP + index * _ROW
-        length = min(_BARS * _AIM_AT * one.ratio / one.aim, _BARS)
+        length = min(_BARS * _AIM_AT * one.ratio / aim, _BARS)
         against = f", against {one.against.strip('`')}" if names.count(one.what) > 1 else ""
         drawn.append(svg.Text(one.what + against, 13, _LABELS - 12, top + 14, text_anchor="end", fill="#1f2933"))
         colour = "#3d7330" if one.held else "#b3261e"
         drawn.append(svg.Rectangle(_LABELS, top + 3, length, _ROW - 10, fill=colour, rx=2))
-        drawn.append(svg.Text(f"{one.ratio:.2f} of {one.aim:.2f}", 12, _LABELS + _BARS + 8, top + 14, fill="#1f2933"))
+        drawn.append(svg.Text(f"{one.ratio:.2f} of {aim:.2f}", 12, _LABELS + _BARS + 8, top + 14, fill="#1f2933"))
     drawn.append(svg.Line(aim_x, _TOP - 8, aim_x, height - 8, stroke="#5f6c7b", stroke_dasharray="4 3"))
     return drawn
 

@@ -66,10 +66,12 @@ _GROWING: Sequence[tuple[str, str, Callable[[Preview], float]]] = (
 
 
 def kind_of(words: list[str]) -> str:
-    """Return whose work a process does: the program's, the engine's or the lab's."""
+    """Return whose work a process does: the program's, its custom resources', the engine's or the lab's."""
     text = " ".join(words[:4])
     if "pulumi-language-python-exec" in text:
         return "program"
+    if "pulumi.dynamic" in text:
+        return "custom resources"
     if words and Path(words[0]).name.startswith("pulumi"):
         return "engine"
     return "lab"
@@ -188,9 +190,22 @@ def run(console: Console, pools: Sequence[int] = POOLS, machines: Sequence[tuple
     figures = [*slopes("pool", {each: found[each, 3, 2] for each in pools}), *slopes("static worker", by_workers)]
     for figure in figures:
         console.print(
-            f"{figure.what}: {judged(figure.ratio, figure.aim)} times that of {figure.against} ({figure.took})"
+            f"{figure.what}: {judged(figure.ratio, AIM_GROWTH)} times that of {figure.against} ({figure.took})"
         )
-    return figures
+    return [*figures, *(share(*size, one) for size, one in found.items())]
+
+
+def share(pools: int, control_planes: int, workers: int, one: Preview) -> Figure:
+    """Return the processor time of the program against that of the engine, with all else that a preview took."""
+    program, engine, custom = one.used["program"], one.used["engine"], one.used.get("custom resources", Used())
+    return Figure(
+        f"preview: {pools} pool{'s' * (pools != 1)}, {control_planes} control planes, {workers} workers: the program",
+        "the engine",
+        program.seconds / engine.seconds,
+        None,
+        f"{program.seconds:.1f} s, {engine.seconds:.1f} s; {program.peak:.0f} MiB, {engine.peak:.0f} MiB; "
+        f"custom resources {custom.seconds:.1f} s; plan of {one.steps} steps, {one.plan / 2**20:.1f} MiB",
+    )
 
 
 def slopes(thing: str, previews: Mapping[int, Preview]) -> list[Figure]:

@@ -83,6 +83,17 @@ def test_previews_are_compiled_before_the_first_is_measured(monkeypatch: pytest.
     assert VARIABLE not in environment.keeping()
 
 
+def test_what_a_preview_took_is_shown_and_not_judged(tmp_path: Path) -> None:
+    host = scale.kind_of(["python3", "-u", "-m", "pulumi.dynamic", "127.0.0.1:1"])
+    used = {"program": scale.Used(3, 200), "engine": scale.Used(2, 100), host: scale.Used(1, 50)}
+    report.write("scale", [scale.share(10, 3, 2, scale.Preview(9.0, 2**20, 70, used))], tmp_path)
+    assert (tmp_path / "figures.md").read_text().splitlines()[-1] == (
+        "| 1.50 | none |  | preview: 10 pools, 3 control planes, 2 workers: the program | the engine "
+        "| 3.0 s, 2.0 s; 200 MiB, 100 MiB; custom resources 1.0 s; plan of 70 steps, 1.0 MiB |"
+    )
+    assert "preview" not in (tmp_path / "figures.svg").read_text()
+
+
 def test_what_grows_with_the_square_of_the_workers_misses_its_aim(monkeypatch: pytest.MonkeyPatch) -> None:
     def preview(config: dict[str, Any], _: Path) -> scale.Preview:
         workers = len(config["hybrid-talos:settings"]["cluster"]["workers"])
@@ -90,5 +101,5 @@ def test_what_grows_with_the_square_of_the_workers_misses_its_aim(monkeypatch: p
         return scale.Preview(1.0, workers**2, workers, {"program": used, "engine": used})
 
     monkeypatch.setattr(scale, "preview", preview)
-    held = {figure.what.partition(":")[0]: figure.held for figure in scale.run(Console(quiet=True), ())}
+    held = {figure.what.partition(":")[0]: figure.held for figure in scale.run(Console(quiet=True), ()) if figure.aim}
     assert held == {"program": True, "engine": True, "program's memory": True, "plan": False}
