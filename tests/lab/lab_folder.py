@@ -63,7 +63,8 @@ class Lab:
     @property
     def environment(self) -> dict[str, str]:
         """What ``python -m lab`` finds around it."""
-        return {**os.environ, "HYBRID_TALOS_LAB": str(self.folder), **self.env}
+        # The engine and talosctl live for seconds, of which Go's collector would take a good part.
+        return {"GOGC": "400", **os.environ, "HYBRID_TALOS_LAB": str(self.folder), **self.env}
 
     def preview(self, *words: str) -> list[dict[str, Any]]:
         """Return the steps that a preview plans."""
