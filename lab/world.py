@@ -9,7 +9,7 @@ import json
 import sqlite3
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -205,12 +205,10 @@ class World:
             ).fetchall()
         return [Event(*row) for row in rows]
 
-    def plan_fault(
-        self, op: str, kind: str, action: str, nth: int = 1, seconds: float = 0.0, message: str = ""
-    ) -> None:
+    def plan_fault(self, op: str, kind: str, action: str, nth: int = 1, seconds: float = 0.0, message: str = "") -> int:
         """Let the ``nth`` call from now of ``op`` (create, update, delete, read, invoke) on ``kind`` go wrong.
 
-        ``kind`` is a type token or its last part (``VirtualMachineScaleSet``).
+        ``kind`` is a type token or its last part (``VirtualMachineScaleSet``). Return the number of the fault.
         """
         if action not in ACTIONS:
             raise ValueError(f"no such fault: {action!r}; known: {', '.join(ACTIONS)}")
@@ -219,10 +217,17 @@ class World:
         if not 0 <= seconds <= _SLOWEST:
             raise ValueError(f"seconds must be between 0 and {_SLOWEST:g}")
         with self._lock:
-            self._db.execute(
+            number = self._db.execute(
                 "INSERT INTO faults (op, kind, nth, action, seconds, message) VALUES (?,?,?,?,?,?)",
                 (op, kind, nth, action, seconds, message),
-            )
+            ).lastrowid
+        assert number is not None
+        return number
+
+    def withdraw_faults(self, numbers: Iterable[int]) -> None:
+        """Forget planned faults; answers that they hold back go out."""
+        with self.transaction():
+            self._db.executemany("DELETE FROM faults WHERE n=?", [(n,) for n in numbers])
 
     def faults(self) -> list[Fault]:
         """Return all planned faults, struck or not."""
@@ -265,7 +270,9 @@ class World:
         for n, seconds in after.late:
             with self._lock:
                 self._db.execute("UPDATE faults SET done=1 WHERE n=?", (n,))
-            time.sleep(seconds)
+            end = time.monotonic() + seconds
+            while (left := end - time.monotonic()) > 0 and any(fault.n == n for fault in self.faults()):
+                time.sleep(min(left, 0.2))
         if after.lost:
             raise LostAnswer
 

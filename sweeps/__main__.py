@@ -105,18 +105,31 @@ def all_of_them(context: typer.Context, seed: Seed = 1) -> None:
 
 @app.command()
 def faults(
+    *,
     seed: Seed = 1,
     sample: Annotated[
         int, typer.Option(min=0, help="Faults of each way to go wrong; 0: all kinds of all stacks, in every way.")
     ] = 3,
-    only: Annotated[list[str] | None, typer.Option(help="Just this fault; may be given several times.")] = None,
-    journal: Annotated[Path | None, typer.Option(help="Keeps what was tried, and goes on from there.")] = None,
+    only: Annotated[
+        list[str] | None, typer.Option(help="Just these faults, with * for any text; may stand often.")
+    ] = None,
+    journal: Annotated[Path | None, typer.Option(help="Keeps what was survived, and goes on from there.")] = None,
+    jobs: Annotated[int, typer.Option(min=1, help="Rounds side by side; each keeps about one core busy.")] = 1,
+    show: Annotated[bool, typer.Option("--list", help="Name the faults, and try none.")] = False,
 ) -> None:
     """Let things fail, be slow and lose their answers, and kill the program, the engine and a provider."""
-    from .faults import parse, run
+    from .faults import matching, rounds, run
 
-    faults = tuple(map(parse, only or ()))
-    _end(lambda: run(seed, sample, faults, journal))
+    try:
+        # The program is run to learn its kinds, and its notices are for nobody.
+        with _errors_to(os.open(os.devnull, os.O_WRONLY)):
+            planned = matching(only) if only else rounds(seed, sample)
+    except ValueError as error:
+        raise typer.BadParameter(str(error)) from None
+    if show:
+        print(*(fault for each in planned for fault in each), sep="\n")
+    else:
+        _end(lambda: run(planned, journal, jobs))
 
 
 @app.command()

@@ -3,25 +3,28 @@
 A round is the life of a chain of stacks: each comes up, its settings are changed, and the last one is destroyed first.
 Faults are planned for many kinds at once, each with its way to go wrong, or with somebody who is killed while the
 answer about that kind is awaited. A command is repeated as long as it meets a new one, and has to succeed when it
-meets none.
+meets none. Faults that others have kept from striking get another life.
 """
 
+import fnmatch
 import json
+import multiprocessing
 import random
+import shlex
 import shutil
 import tempfile
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
-from itertools import chain, cycle, islice
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor, as_completed
+from itertools import chain, cycle, islice, product
 from pathlib import Path
-
-from lab.world import World
+from typing import NamedTuple
 
 from . import helpers
-from .compositions import BY_OURS, CHAINS, CLOUDS, changed, declared_kinds, kinds, kinds_met, lab_of
+from .compositions import BY_OURS, CHAINS, CLOUDS, changed, declared_kinds, kinds_met, lab_of
+from .injection import VICTIMS, Fault
 from .interrupted import recover
 from .outcome import Outcome, not_survived
-from .runs import ENDS, VICTIMS, Bench, Broken, held, leaks, made_twice
+from .runs import ENDS, Bench, Broken, held, leaks, made_twice
 
 ACTIONS = ("fail", "slow", "lost")
 WAYS = (*ACTIONS, *VICTIMS)
@@ -30,58 +33,47 @@ INVOKES = ("talos:machine/getConfiguration:getConfiguration", "talos:client/getC
 """The functions that every `up` of a stack with machines of its own calls."""
 NOBODY = ("delete", "program")
 """Pulumi runs no program for a destroy, so that none can be killed."""
-_AT_ONCE, _KILLS_AT_ONCE = 9, 3
-"""Faults of one operation on one stack in a round of the whole sweep."""
 
 
-@dataclass(frozen=True)
-class Fault:
-    """One thing that goes wrong: an operation on a kind, and how; or who is killed while its answer is awaited."""
+class Ended(NamedTuple):
+    """How a round has ended."""
 
-    stack: str
-    op: str
-    kind: str
-    action: str
-
-    def __str__(self) -> str:
-        return f"{self.stack}/{self.op}/{self.kind}/{self.action}"
+    survived: int
+    broken: str = ""
+    """What did not hold."""
+    again: str = ""
+    """The words that try it again."""
 
 
-def parse(text: str) -> Fault:
-    """Return a fault as its text says.
+def _calls(stack: str) -> tuple[str, ...]:
+    return () if stack in CLOUDS else INVOKES
+
+
+def every(stack: str, way: str) -> tuple[Fault, ...]:
+    """Return a fault of one way for each kind that a stack makes, changes and deletes, and each function it calls."""
+    calls = [(op, kind) for op in OPERATIONS if (op, way) != NOBODY for kind in kinds_met(stack, op)]
+    return tuple(Fault(stack, op, kind, way) for op, kind in (*calls, *product(["invoke"], _calls(stack))))
+
+
+def matching(patterns: Sequence[str]) -> list[tuple[Fault, ...]]:
+    """Return the faults that have these names, in a round for each chain; `*` stands for any text.
 
     Raises:
-        ValueError: it does not have four parts, or the first or last one is not known.
+        ValueError: a pattern fits no fault.
     """
-    stack, _, rest = text.partition("/")
-    op, _, rest = rest.partition("/")
-    kind, _, action = rest.rpartition("/")
-    if not kind or stack not in chain(*CHAINS) or action not in (*ACTIONS, *VICTIMS):
+    known = {str(fault): fault for faults in rounds(0, 0) for fault in faults}
+    if wrong := [pattern for pattern in patterns if not fnmatch.filter(known, pattern)]:
         raise ValueError(
-            f"{text}: expected STACK/OPERATION/KIND/WHAT, such as hybrid/create/azure-native:network:Subnet/fail"
+            f"no such fault: {', '.join(wrong)}. Expected STACK/OPERATION/KIND/WAY, such as "
+            "hybrid/create/azure-native:network:Subnet/fail or 'cluster/delete/*/engine'; "
+            "`--sample 0 --list` shows all"
         )
-    return Fault(stack, op, kind, action)
+    return _by_chain([known[name] for pattern in patterns for name in fnmatch.filter(known, pattern)])
 
 
-def _any_kind(source: random.Random, stack: str, op: str, way: str) -> Fault:
-    return Fault(stack, op, source.choice(kinds_met(stack, op)), way)
-
-
-def _every(source: random.Random, stack: str, op: str, ways: tuple[str, ...]) -> list[Fault]:
-    """Return every kind of a stack in every way; as many neighbours as there are kinds are of different ones."""
-    found = source.sample(kinds(stack), len(kinds(stack)))
-    return [
-        Fault(stack, op, kind, ways[(n + turn) % len(ways)])
-        for turn in range(len(ways))
-        for n, kind in enumerate(found)
-    ]
-
-
-def _calls(source: random.Random, stacks: Iterable[str]) -> list[Fault]:
-    """Return every function that stacks call in every way, mixed."""
-    callers = [stack for stack in stacks if stack not in CLOUDS]
-    found = [Fault(stack, "invoke", call, way) for stack in callers for call in INVOKES for way in WAYS]
-    return source.sample(found, len(found))
+def _by_chain(faults: Sequence[Fault]) -> list[tuple[Fault, ...]]:
+    found = (tuple(fault for fault in dict.fromkeys(faults) if fault.stack in stacks) for stacks in CHAINS)
+    return list(filter(None, found))
 
 
 def _turns(source: random.Random) -> Iterator[tuple[str, str, str]]:
@@ -99,30 +91,22 @@ def _turns(source: random.Random) -> Iterator[tuple[str, str, str]]:
         yield stack, op, way
 
 
-def rounds(seed: int, sample: int) -> Iterator[tuple[Fault, ...]]:
-    """Yield the faults of each round: in all of them together, every kind goes wrong in every way.
+def rounds(seed: int, sample: int) -> list[tuple[Fault, ...]]:
+    """Return the faults of each round: one for each stack and way, in which every kind goes wrong.
 
     With ``sample``, one round for each chain, and that many faults of each way together, and that many of functions.
     """
+    stacks = tuple(chain(*CHAINS))
+    if not sample:
+        # Those that take longest first, so that rounds side by side end together.
+        return [every(stack, way) for stack in reversed(stacks) for way in reversed(WAYS)]
     source = random.Random(seed)
-    if sample:
-        dealt = [_any_kind(source, *turn) for turn in islice(_turns(source), sample * len(WAYS))]
-        dealt += _calls(source, chain(*CHAINS))[:sample]
-        yield from (tuple(fault for fault in dealt if fault.stack in stacks) for stacks in CHAINS)
-        return
-    for stacks in CHAINS:
-        plans = [
-            (iter(_every(source, stack, op, ways)), at_once)
-            for stack in stacks
-            for op in OPERATIONS
-            for ways, at_once in (
-                (ACTIONS, _AT_ONCE),
-                (tuple(victim for victim in VICTIMS if (op, victim) != NOBODY), _KILLS_AT_ONCE),
-            )
-        ]
-        plans.append((iter(_calls(source, stacks)), 1))
-        while found := [fault for plan, at_once in plans for fault in islice(plan, at_once)]:
-            yield tuple(found)
+    dealt = [
+        Fault(stack, op, source.choice(kinds_met(stack, op)), way)
+        for stack, op, way in islice(_turns(source), sample * len(WAYS))
+    ]
+    calls = [Fault(stack, "invoke", call, way) for stack in stacks for call in _calls(stack) for way in WAYS]
+    return _by_chain(dealt + source.sample(calls, len(calls))[:sample])
 
 
 class Life:
@@ -137,9 +121,11 @@ class Life:
         self.benches = {
             stack: Bench(lab_of(stack, folder)) for stack in stacks if stack in wanted or stack not in CLOUDS
         }
-        self.met: list[Fault] = []
-        self.recovered: list[str] = []
-        """What was in a cloud and in no state, and was taken up or deleted."""
+
+    @property
+    def met(self) -> list[Fault]:
+        """The faults that have struck."""
+        return [fault for bench in self.benches.values() for fault in bench.met]
 
     def play(self) -> None:
         """Go through the life; Broken says what did not hold."""
@@ -168,43 +154,26 @@ class Life:
         ops = (op, "invoke") if op == "create" else (op,)
         bench = self.benches[stack]
         mine = [fault for fault in self.faults if fault.stack == stack and fault.op in ops]
-        planned = {self._plan(bench, fault): fault for fault in mine}
-        victims = {number: fault.action for number, fault in planned.items() if fault.action in VICTIMS}
         others = [each.lab for each in self.benches.values() if each.printed and each is not bench]
-        try:
-            bench.until_done(
-                verb,
-                "--yes",
-                "--skip-preview",
-                victims=victims,
-                most=len(planned) + 2,
-                # A destroy makes nothing, so that nothing can be lost.
-                between=lambda said: self.recovered.extend(recover(bench, said, others) if op != "delete" else ()),
-            )
-        finally:
-            struck = bench.struck() - (victims.keys() - bench.killed)
-            met = [fault for number, fault in planned.items() if number in struck]
-            self.met += met
-            print(f"{stack}, {verb}{' again' if op == 'update' else ''}: {', '.join(map(str, met)) or 'no fault'}")
-        if idle := [fault for fault in mine if fault not in met]:
-            what = f"planned, but there was no such call, or nobody to kill: {', '.join(map(str, idle))}"
-            # Of several faults of one operation, one may end the run in which another would have struck.
-            if any([fault.op for fault in mine].count(fault.op) == 1 for fault in idle):
-                self.met += idle
-                raise Broken(what)
-            print(what)
+        told = len(bench.met)
 
-    def _plan(self, bench: Bench, fault: Fault) -> int:
-        action, seconds = fault.action, {"slow": 1.0}.get(fault.action, 0.0)
-        if fault.action in VICTIMS:
-            # The worst moment: the work is done, and nobody knows.
-            action, seconds = "late", 5
-        world = World(bench.lab.folder)
+        def tell() -> None:
+            nonlocal told
+            news, told = bench.met[told:], len(bench.met)
+            for fault in news:
+                print(f"struck: {fault}", flush=True)
+
+        def between(said: str) -> None:
+            tell()
+            # A destroy makes nothing, so that nothing can be lost.
+            if op != "delete" and (taken := recover(bench, said, others)):
+                print(f"{stack}: taken up as docs/interrupted.md says: {', '.join(taken)}", flush=True)
+
         try:
-            world.plan_fault(fault.op, fault.kind, action, seconds=seconds)
-            return world.faults()[-1].n
+            bench.until_done(verb, "--yes", "--skip-preview", faults=mine, between=between)
         finally:
-            world.close()
+            tell()
+        print(f"{stack}: {op}d", flush=True)
 
     def _look(self, bench: Bench) -> None:
         bench.must("preview", "--expect-no-changes")
@@ -214,42 +183,60 @@ class Life:
             raise Broken(f"the clouds hold more than the stacks know: {', '.join(found)}")
 
 
-def run(seed: int, sample: int, only: tuple[Fault, ...], journal: Path | None) -> Outcome:
-    """Run the sweep, and print what did not hold.
-
-    ``only`` takes the place of the sampled faults. Rounds that have held by a ``journal`` are left out.
-    """
-    done = {} if journal is None or not journal.exists() else json.loads(journal.read_text())
-    done = {key: ended for key, ended in done.items() if not ended[2]}
-    tried = survived = 0
-    for faults in [only] if only else rounds(seed, sample):
-        key = " ".join(map(str, faults))
-        if key not in done:
-            done[key] = _one(faults)
-            if journal is not None:
-                # Whole or not at all: hours of rounds are not to be lost with a sweep that is stopped.
-                draft = journal.with_name(f".{journal.name}")
-                draft.write_text(json.dumps(done, indent=1))
-                draft.replace(journal)
-        met, held_out, what, command = done[key]
-        if what:
-            not_survived(what, command)
-        tried += met
-        survived += held_out
+def run(planned: Sequence[tuple[Fault, ...]], journal: Path | None, jobs: int = 1) -> Outcome:
+    """Play rounds, ``jobs`` at a time, and print what did not hold. Those that held by a ``journal`` are left out."""
+    done: list[str] = json.loads(journal.read_text()) if journal is not None and journal.exists() else []
+    left = [faults for faults in planned if not set(map(str, faults)) <= set(done)]
+    tried = sum(map(len, planned))
+    survived = tried - sum(map(len, left))
+    for count, (faults, ended) in enumerate(_played(left, jobs), len(planned) - len(left) + 1):
+        survived += ended.survived
+        if ended.broken:
+            not_survived(ended.broken, ended.again)
+        elif journal is not None:
+            done = sorted({*done, *map(str, faults)})
+            # Whole or not at all: hours of rounds are not to be lost with a sweep that is stopped.
+            draft = journal.with_name(f".{journal.name}")
+            draft.write_text(json.dumps(done, indent=1))
+            draft.replace(journal)
+        print(f"round {count} of {len(planned)}: {ended.survived} of {len(faults)} survived", flush=True)
     return Outcome("faults", tried, survived)
 
 
-def _one(faults: tuple[Fault, ...]) -> tuple[int, int, str, str]:
-    """Play one round; return how many faults were met and survived, and what did not hold, with how to repeat it."""
-    folder = Path(tempfile.mkdtemp(prefix="hybrid-talos-sweep-"))
-    life = Life(faults, folder)
+def _played(planned: Sequence[tuple[Fault, ...]], jobs: int) -> Iterator[tuple[tuple[Fault, ...], Ended]]:
+    if jobs == 1:
+        yield from zip(planned, map(_round, planned), strict=True)
+        return
+    # No threads: those of one process would take the exit status of each other's commands from the fork server.
+    pool = ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn"), max_tasks_per_child=1)
     try:
-        life.play()
-    except ENDS as broken:
-        # One that breaks off before anything was planned to go wrong is no less bad.
-        command = f"faults {' '.join(f'--only {fault}' for fault in life.met or faults)}"
-        return max(len(life.met), 1), 0, f"{broken}\nthe lab as it was left: HYBRID_TALOS_LAB={folder / 'lab'}", command
-    shutil.rmtree(folder)
-    if life.recovered:
-        print(f"made without an answer, and taken up as docs/interrupted.md says: {', '.join(life.recovered)}")
-    return len(life.met), len(life.met), "", ""
+        started = {pool.submit(_round, faults): faults for faults in planned}
+        yield from ((started[future], future.result()) for future in as_completed(started))
+    finally:
+        pool.shutdown(cancel_futures=True)
+
+
+def _round(faults: tuple[Fault, ...]) -> Ended:
+    """Play as many lives as it takes for each fault to strike."""
+    left = faults
+    while left:
+        # Two faults of one call would both count, and only one would be felt.
+        apart = tuple({(fault.stack, fault.op, fault.kind): fault for fault in left}.values())
+        folder = Path(tempfile.mkdtemp(prefix="hybrid-talos-sweep-"))
+        life = Life(apart, folder)
+        try:
+            life.play()
+            if not life.met:
+                raise Broken(f"there was no such call, or nobody to kill: {', '.join(map(str, apart))}")
+        except ENDS as broken:
+            what = f"{broken}\nthe lab as it was left: HYBRID_TALOS_LAB={folder / 'lab'}"
+            return Ended(len(faults) - len(left), what, _again(apart))
+        shutil.rmtree(folder)
+        left = tuple(fault for fault in left if fault not in life.met)
+    return Ended(len(faults))
+
+
+def _again(faults: tuple[Fault, ...]) -> str:
+    stack, way = faults[0].stack, faults[0].action
+    names = [f"{stack}/*/{way}"] if faults == every(stack, way) else map(str, faults)
+    return shlex.join(["faults", *(word for name in names for word in ("--only", name))])

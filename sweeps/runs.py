@@ -1,36 +1,16 @@
 """Commands on a lab, some of them killed in the middle, and what they may leave behind."""
 
-import contextlib
 import subprocess
-import time
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-import psutil
-
-from lab import warm
-from lab.process_tree import kill_tree, tree
 from lab.world import World
 
 from . import helpers
+from .injection import LOCKING, Fault, run_with_faults
 
 Lab, Run = helpers.Lab, helpers.Run
-
-VICTIMS = {
-    "program": "pulumi-language-python-exec",
-    "custom-resources": "pulumi.dynamic",
-    "engine": "",
-    "providers": "",
-}
-"""Who can be killed, with what stands in the command line. With the engine goes all that works for it, as when a
-machine is switched off. The providers are in the lab's own process, with the clouds: the engine goes on alone."""
-_LOCKING = ("engine", "providers")
-"""Whose end may leave the stack locked."""
-
-_PATIENCE = 600.0
-_ALONE = 60.0
-"""Seconds for an engine to give up by itself once the providers are gone."""
 
 
 class Broken(Exception):
@@ -47,14 +27,16 @@ class Bench:
 
     lab: Lab
     printed: list[str] = field(default_factory=list)
-    known: set[int] = field(default_factory=set)
-    """Planned faults that had happened when `news` was last asked."""
-    killed: set[int] = field(default_factory=set)
-    """Planned faults whose victims were there, and were killed."""
+    met: list[Fault] = field(default_factory=list)
+    """Faults that have struck."""
 
-    def run(self, *words: str, victims: Mapping[int, str] | None = None) -> Run:
-        """Run a command of the lab to its end, whatever that is. ``victims``: see `until_done`."""
-        run = self._watched(words, victims) if victims else self.lab.run(*words, code=None)
+    def run(self, *words: str, faults: Sequence[Fault] = ()) -> Run:
+        """Run a command of the lab to its end, whatever that is, with ``faults`` in its way."""
+        run, met = run_with_faults(self.lab, words, faults) if faults else (self.lab.run(*words, code=None), [])
+        self.met += met
+        if any(fault.action in LOCKING for fault in met):
+            # As the CLI says: the lock of a killed run is taken away by hand. There may be none.
+            self.must("cancel", "--yes")
         self.printed.append(run.text)
         if "Traceback (most recent call last)" in run.text:
             raise Broken(f"`{' '.join(words)}` shows a traceback:\n{tail(run)}")
@@ -67,92 +49,20 @@ class Bench:
             raise Broken(f"`{' '.join(words)}` ended with {run.code}:\n{tail(run)}")
         return run
 
-    def struck(self) -> set[int]:
-        """Return the numbers of the planned faults that happened."""
-        world = World(self.lab.folder)
-        try:
-            return {fault.n for fault in world.faults() if fault.done}
-        finally:
-            world.close()
+    def until_done(self, *words: str, faults: Sequence[Fault], between: Callable[[str], object]) -> None:
+        """Repeat a command until it succeeds; every failure needs one of the ``faults``, and each strikes once.
 
-    def news(self) -> bool:
-        """Say whether a planned fault has happened since this was last asked."""
-        before, self.known = self.known, self.struck()
-        return self.known != before
-
-    def until_done(self, *words: str, victims: Mapping[int, str], most: int, between: Callable[[str], object]) -> None:
-        """Repeat a command until it succeeds; every failure needs a new fault.
-
-        ``victims`` are killed when the faults of these numbers strike. ``between`` is what a person does after a
-        failure, by what was printed.
+        ``between`` is what a person does after a failure, by what was printed.
         """
-        self.news()
-        for _ in range(most):
-            run = self.run(*words, victims=victims)
+        while True:
+            before = len(self.met)
+            run = self.run(*words, faults=[fault for fault in faults if fault not in self.met])
             if run.code == 0:
                 return
-            if not self.news():
+            # That a cloud is slow is no reason to fail.
+            if all(fault.action == "slow" for fault in self.met[before:]):
                 raise Broken(f"`{' '.join(words)}` ended with {run.code} without another fault:\n{tail(run)}")
             between(run.text)
-        raise Broken(f"`{' '.join(words)}` did not succeed in {most} runs:\n{tail(run)}")
-
-    def _watched(self, words: Sequence[str], victims: Mapping[int, str]) -> Run:
-        """Run a command, and SIGKILL somebody as soon as a planned fault holds an answer back."""
-        waiting = victims.keys() - self.struck()
-        started = warm.Started(self.lab.command(*words), self.lab.environment)
-        end = time.monotonic() + _PATIENCE
-        locked = False
-        while started.running and time.monotonic() < end and waiting:
-            for number in waiting & self.struck():
-                # One who is not there yet is looked for again.
-                if _kill(started.pid, victims[number]):
-                    waiting.remove(number)
-                    self.killed.add(number)
-                    locked |= victims[number] in _LOCKING
-            time.sleep(0.05)
-        done = started.result(_PATIENCE)
-        if locked:
-            # As the CLI says: the lock of a killed run is taken away by hand. There may be none.
-            self.must("cancel", "--yes")
-        return Run(done.returncode, done.stdout, done.stderr)
-
-
-def _kill(process: int, victim: str) -> bool:
-    """SIGKILL a victim among a command of the lab and those that work for it; say whether there was one."""
-    if victim == "engine":
-        return kill_tree(process)
-    found = tree(process)
-    if victim == "providers":
-        return _kill_first(found)
-    killed = False
-    for one in found:
-        with contextlib.suppress(psutil.Error):
-            if VICTIMS[victim] in " ".join(one.cmdline()):
-                one.kill()
-                killed = True
-    return killed
-
-
-def _kill_first(processes: list[psutil.Process]) -> bool:
-    """SIGKILL the first of some processes, and the others if they do not end by themselves; see `_kill`."""
-    for first in processes[:1]:
-        with contextlib.suppress(psutil.NoSuchProcess):
-            first.kill()
-    end = time.monotonic() + _ALONE
-    left = processes
-    while left := [one for one in left if _runs(one)]:
-        if time.monotonic() > end:
-            for one in left:
-                kill_tree(one.pid)
-        time.sleep(0.05)
-    return bool(processes)
-
-
-def _runs(process: psutil.Process) -> bool:
-    try:
-        return bool(process.status() != psutil.STATUS_ZOMBIE)
-    except psutil.NoSuchProcess:
-        return False
 
 
 def tail(run: Run) -> str:

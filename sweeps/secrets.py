@@ -23,10 +23,9 @@ from typing import Any
 import yaml
 from hybrid_talos.secrets_bundle import bundle_of, secret_texts
 
-from lab.world import World
-
 from . import helpers
 from .compositions import CLOUDS, configuration, smaller
+from .injection import Fault
 from .outcome import Outcome, not_survived
 from .runs import ENDS, Bench, Broken, tail
 
@@ -195,16 +194,12 @@ def _written(lab: helpers.Lab, folder: Path) -> dict[str, list[bytes]]:
 
     with Watch(temporary) as watch:
         bench = Bench(lab)
-        world = World(lab.folder)
-        for kind in ("Secret", "VirtualMachineScaleSet"):
-            world.plan_fault("create", kind, "fail")
-        world.plan_fault("create", "ScalingConfiguration", "late", seconds=5)
-        victims = {world.faults()[-1].n: "program"}
-        world.close()
+        refusals = [Fault("hybrid", "create", kind, "fail") for kind in ("Secret", "VirtualMachineScaleSet")]
+        kill = Fault("hybrid", "create", "ScalingConfiguration", "program")
         # So that one run meets more than one of them.
         up = ("up", *loud, str(events / "hybrid.json"), "--continue-on-error")
-        bench.until_done(*up, victims=victims, most=4, between=lambda _: None)
-        if not victims.keys() <= bench.killed:
+        bench.until_done(*up, faults=[*refusals, kill], between=lambda _: None)
+        if kill not in bench.met:
             raise Broken("the program was not killed, so that nothing can be said of what that leaves")
         places["the logs of an up that is refused, killed and repeated"] = [text.encode() for text in bench.printed]
         changed = lab.with_settings(folder / "changed.yaml", _relabel)

@@ -4,8 +4,10 @@ import base64
 import gzip
 import json
 import os
+import shlex
 import subprocess
 import sys
+import threading
 from collections.abc import Iterator
 from copy import deepcopy
 from pathlib import Path
@@ -19,12 +21,12 @@ from lab.process_tree import kill_tree, tree
 from lab.world import LostAnswer, World
 from stacks import COMPOSITIONS
 from stacks.settings import load
-from sweeps import helpers, inputs, interrupted, runs, secrets
+from sweeps import helpers, injection, inputs, interrupted, runs, secrets
 from sweeps.__main__ import _end
 from sweeps.compositions import configuration, kinds, kinds_met
-from sweeps.faults import ACTIONS, INVOKES, NOBODY, OPERATIONS, WAYS, Fault, Life, parse, rounds, run
+from sweeps.faults import ACTIONS, INVOKES, NOBODY, OPERATIONS, WAYS, Ended, matching, rounds, run
+from sweeps.injection import VICTIMS, Fault
 from sweeps.outcome import Outcome
-from sweeps.runs import VICTIMS
 from sweeps.updates import EDITS
 
 
@@ -58,21 +60,58 @@ def test_all_rounds_together_try_every_kind_of_all_stacks_in_every_way() -> None
         Fault(stack, op, kind, way)
         for stack in COMPOSITIONS
         for op in OPERATIONS
-        for kind in kinds(stack)
+        for kind in kinds_met(stack, op)
         for way in (*ACTIONS, *VICTIMS)
         if (op, way) != NOBODY
-    } <= tried
+    } == {fault for fault in tried if fault.op != "invoke"}
+    assert all(kinds_met(stack, "create") == kinds(stack) for stack in COMPOSITIONS)
     assert {(fault.stack, fault.kind, fault.action) for fault in tried if fault.op == "invoke"} == {
         (stack, call, way) for stack in ("cluster", "hybrid") for call in INVOKES for way in WAYS
     }
-    assert all(parse(str(fault)) == fault for fault in tried)
+
+
+def test_faults_are_named_by_patterns_and_played_on_their_own_chains() -> None:
+    subnet = "azure-native:network:Subnet"
+    assert matching(["*/create/*:Subnet/lost", f"hybrid/create/{subnet}/lost"]) == [
+        (Fault(stack, "create", subnet, "lost"),) for stack in ("azure-burst", "hybrid")
+    ]
+    with pytest.raises(ValueError, match=r"no such fault: cluster/\*Subnet/lost, b\. Expected"):
+        matching(["cluster/*Subnet/lost", "hybrid/*", "b"])
 
 
 def test_a_journal_spares_the_rounds_that_held_and_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    ends = iter([(5, 5, "", ""), (3, 0, "broken", "faults"), (3, 3, "", "")])
-    monkeypatch.setattr("sweeps.faults._one", lambda _: next(ends))
-    outcomes = [run(1, 1, (), tmp_path / "journal.json") for _ in range(3)]
-    assert outcomes == [Outcome("faults", 8, survived) for survived in (5, 8, 8)]
+    planned = matching(["*/create/*:Subnet/lost"])
+    ends = iter([Ended(1), Ended(0, "broken", "faults"), Ended(1)])
+    monkeypatch.setattr("sweeps.faults._round", lambda _: next(ends))
+    outcomes = [run(planned, tmp_path / "journal.json") for _ in range(3)]
+    assert outcomes == [Outcome("faults", 2, survived) for survived in (1, 2, 2)]
+
+
+def test_each_fault_has_to_strike_and_two_of_one_call_get_two_lives(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    lives: list[list[str]] = []
+
+    def life(faults: tuple[Fault, ...], _: Path) -> SimpleNamespace:
+        lives.append([fault.action for fault in faults])
+        return SimpleNamespace(play=lambda: None, met=[fault for fault in faults if fault.action != "engine"])
+
+    monkeypatch.setattr("sweeps.faults.Life", life)
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    never = "hybrid/delete/*:Subnet/engine"
+    planned = matching(["hybrid/create/*:Subnet/fail", "hybrid/create/*:Subnet/lost", never])
+    assert run(planned, None) == Outcome("faults", 3, 2)
+    assert lives == [["lost", "engine"], ["fail", "engine"], ["engine"]]
+    assert matching(shlex.split(capsys.readouterr().out.splitlines()[-2])[5:]) == matching([never])
+
+
+def test_a_slow_cloud_excuses_no_failure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(runs, "run_with_faults", lambda _, __, faults: (helpers.Run(1, "", ""), faults[:1]))
+    faults = [Fault("hybrid", "create", "Subnet", way) for way in ("fail", "slow", "lost")]
+    bench = runs.Bench(helpers.Lab(tmp_path))
+    with pytest.raises(runs.Broken, match="without another fault"):
+        bench.until_done("up", faults=faults, between=lambda _: None)
+    assert bench.met == faults[:2]
 
 
 def test_edits_say_whose_machines_may_go() -> None:
@@ -117,13 +156,23 @@ def test_what_the_program_says_is_seen_in_a_file_alone(capfd: pytest.CaptureFixt
     path.unlink()
 
 
-@pytest.mark.parametrize("victim", VICTIMS)
-def test_a_kill_strikes_once_a_custom_resource_has_made_something(tmp_path: Path, victim: str) -> None:
-    fault = Fault("azure-burst", "create", "azure-native:storage:PageBlob", victim)
-    life = Life((fault,), tmp_path)
-    life._plan(life.benches["azure-burst"], fault)
-    world = World(life.benches["azure-burst"].lab.folder)
-    assert [planned.action for planned in world.faults()] == ["late"]
+@pytest.mark.parametrize("there", [True, False])
+def test_one_kill_meets_all_answers_that_are_held_back_and_lets_them_go(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, there: bool
+) -> None:
+    faults = [Fault("hybrid", "create", kind, "program") for kind in ("Subnet", "PageBlob")]
+    world = World(tmp_path)
+    planned = {injection._plan(world, fault): fault for fault in faults}
+    calls = [threading.Thread(target=world.answer, args=(world.strike("create", one.kind),)) for one in faults]
+    for call in calls:
+        call.start()
+    monkeypatch.setattr(injection, "_QUIET", 60.0)
+    monkeypatch.setattr(injection, "_SEARCH", 0.0)
+    monkeypatch.setattr(injection, "_kill", lambda *_: there and all(call.is_alive() for call in calls))
+    assert injection._watch(SimpleNamespace(running=True, pid=0), world, planned) == (faults if there else [])  # type: ignore[arg-type]
+    for call in calls:
+        call.join(60)
+        assert not call.is_alive()
     world.close()
 
 
@@ -145,20 +194,20 @@ def command() -> Iterator[subprocess.Popen[bytes]]:
 
 
 def test_a_kill_says_whether_there_was_anybody(command: subprocess.Popen[bytes]) -> None:
-    assert not runs._kill(command.pid, "custom-resources")
-    assert runs._kill(command.pid, "program")
+    assert not injection._kill(command.pid, "custom-resources")
+    assert injection._kill(command.pid, "program")
     command.wait(60)
-    assert not runs._kill(command.pid, "engine")
+    assert not injection._kill(command.pid, "engine")
 
 
 @pytest.mark.parametrize("victim", ["engine", "providers"])
 def test_nobody_outlives_the_engine_or_the_clouds_for_long(
     command: subprocess.Popen[bytes], victim: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(runs, "_ALONE", 0.0)
+    monkeypatch.setattr(injection, "_ALONE", 0.0)
     found = tree(command.pid)
     assert len(found) == 2
-    assert runs._kill(command.pid, victim)
+    assert injection._kill(command.pid, victim)
     for process in found:
         process.wait(60)
 
