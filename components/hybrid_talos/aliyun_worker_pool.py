@@ -276,6 +276,13 @@ class AliyunWorkerPool(pulumi.ComponentResource):
             tags=shape.tags,
             child=child,
         )
+        pool = Pool(owner, "aliyun", shape, template, list(ranges.values()), ALIBABA)
+        machines = new_machines(pool, args, _machine(shape), self)
+        used = pulumi.Output.all(args["image_id"], net.security_group_id, machines.user_data)
+
+        async def needed() -> list[pulumi.Resource]:
+            return [*net.ready, *await used.resources()]
+
         self.scaling_group = ess.ScalingGroup(
             f"{name}-group",
             # Names are unique in a region, so a group that was made by an update whose answer was lost is never made
@@ -306,12 +313,12 @@ class AliyunWorkerPool(pulumi.ComponentResource):
                     hooks=pulumi.ResourceHookBinding(before_update=[stays, fewer], after_update=[*surplus]),
                     # Two groups of one name cannot exist at once.
                     delete_before_replace=True,
+                    # The machines go with the group, and have to go before all that they use.
+                    depends_on=pulumi.Output.from_input(needed()),
                 ),
             ),
         )
 
-        pool = Pool(owner, "aliyun", shape, template, list(ranges.values()), ALIBABA)
-        machines = new_machines(pool, args, _machine(shape), self)
         move = pulumi.ResourceHook(f"{owner}: security group", group_move(access))
         # With public addresses the pool's own gateway goes.
         loses_gateway = shape.public_ips and existing is None
@@ -352,6 +359,9 @@ class AliyunWorkerPool(pulumi.ComponentResource):
                     additional_secret_outputs=["user_data"],
                     # It starts the group: a machine that boots before it can get out, or be reached, never joins.
                     depends_on=net.ready,
+                    # The active one cannot be deleted beside another: one whose answer was lost, or that of a group
+                    # that was taken over (alibabacloud.com, DeleteScalingConfiguration).
+                    deleted_with=self.scaling_group,
                     # Once more afterwards, for machines that came meanwhile.
                     hooks=pulumi.ResourceHookBinding(before_update=[*kept, move], after_update=[move]),
                 ),

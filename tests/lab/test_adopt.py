@@ -78,3 +78,6 @@ def test_what_exists_is_imported_and_the_first_up_replaces_nothing(lab: Lab, tmp
     assert {kind for kind, _ in after.keys() - before.keys()} == {"ScalingConfiguration"}
     assert {key: after.get(key) for key in before} == before | {old: before[old] | {"active": False}}
     assert lab.changes() == {}
+    # The active configuration cannot be deleted beside the old one: both go with their group.
+    lab.destroy()
+    assert not {"ScalingGroup", "ScalingConfiguration"} & {kind for kind, _ in clouds(lab)}

@@ -258,6 +258,19 @@ def test_the_configuration_suits_talos_and_the_autoscaler():
     }
 
 
+def test_the_group_takes_its_machines_away_before_what_they_use():
+    def program():
+        image = pulumi.CustomResource("test:index:Image", "image")
+        AliyunWorkerPool("aliyun-workers", {**BASE, "image_id": image.id})
+
+    recorder = run(program)
+    group, used = (
+        {urn.rpartition("::")[2] for urn in recorder.one(name).dependencies} for name in ("workers-group", "-machine")
+    )
+    assert "image" in used
+    assert used - group == {"aliyun-workers-group"}
+
+
 def test_no_machine_boots_before_it_can_be_reached_and_get_out():
     needed = {urn.rsplit("::", 1)[1] for urn in machine(mesh_location=MESH).dependencies}
     roles = ["allow-apid", "allow-kubelet", "allow-flannel", "allow-cilium", "allow-mesh"]
