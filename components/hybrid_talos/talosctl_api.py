@@ -8,7 +8,7 @@ may be empty and may hold spaces.
 import json
 import re
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import replace
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -297,12 +297,14 @@ class TalosctlApi:
         except NotOfThisCluster:
             # It answered for itself: nobody else knows better.
             raise
-        except Unreachable:
-            if others:
+        except Unreachable as direct:
+            if not others:
+                raise
+            try:
+                return call(others)
+            except NotOfThisCluster as refused:
                 # Control planes without a configuration refuse for themselves, which says nothing of this machine.
-                with suppress(NotOfThisCluster):
-                    return call(others)
-            raise
+                raise Unreachable(f"{direct}; through the other control planes: {refused}") from None
 
 
 def table(printed: str, columns: Iterable[str]) -> list[dict[str, str]]:
