@@ -278,7 +278,7 @@ class SimulatedProvider(provider_pb2_grpc.ResourceProviderServicer):
             self.world.event(self.package.name, "create", token, id, call.name)
             return id, outputs
 
-        id, outputs = self._guard(context, "create", token, work)
+        id, outputs = self._guard(context, "create", token, work, call.name)
         return provider_pb2.CreateResponse(id=id, properties=wire.encode(kind.marked(outputs, given)))
 
     def Read(self, request: Any, context: grpc.ServicerContext) -> Any:  # noqa: D102
@@ -321,7 +321,7 @@ class SimulatedProvider(provider_pb2_grpc.ResourceProviderServicer):
             self.world.event(self.package.name, "update", token, request.id, call.name)
             return outputs
 
-        outputs = self._guard(context, "update", token, work)
+        outputs = self._guard(context, "update", token, work, call.name)
         return provider_pb2.UpdateResponse(properties=wire.encode(kind.marked(outputs, given)))
 
     def Delete(self, request: Any, context: grpc.ServicerContext) -> Any:  # noqa: D102
@@ -334,7 +334,7 @@ class SimulatedProvider(provider_pb2_grpc.ResourceProviderServicer):
             kind.delete(call, request.id, state)
             self.world.event(self.package.name, "delete", token, request.id, call.name)
 
-        self._guard(context, "delete", token, work)
+        self._guard(context, "delete", token, work, call.name)
         return empty_pb2.Empty()
 
     def Invoke(self, request: Any, context: grpc.ServicerContext) -> Any:  # noqa: D102
@@ -361,9 +361,11 @@ class SimulatedProvider(provider_pb2_grpc.ResourceProviderServicer):
         schema = sdk_schema.resource(token)
         return schema.outputs if schema else frozenset()
 
-    def _guard(self, context: grpc.ServicerContext, op: str | None, token: str, work: Callable[[], Any]) -> Any:
+    def _guard(
+        self, context: grpc.ServicerContext, op: str | None, token: str, work: Callable[[], Any], name: str = ""
+    ) -> Any:
         try:
-            after = After() if op is None else self.world.strike(op, token)
+            after = After() if op is None else self.world.strike(op, token, name)
             result = work()
             self.world.answer(after)
         except CloudError as error:

@@ -82,7 +82,8 @@ class Fault:
 class After:
     """What planned faults do to the answer of a call whose work is done."""
 
-    lost: bool = False
+    lost: tuple[int, ...] = ()
+    """Numbers of the faults that lose it."""
     late: tuple[tuple[int, float], ...] = ()
     """Numbers of the faults, and how many seconds each delays the answer."""
 
@@ -208,7 +209,8 @@ class World:
     def plan_fault(self, op: str, kind: str, action: str, nth: int = 1, seconds: float = 0.0, message: str = "") -> int:
         """Let the ``nth`` call from now of ``op`` (create, update, delete, read, invoke) on ``kind`` go wrong.
 
-        ``kind`` is a type token or its last part (``VirtualMachineScaleSet``). Return the number of the fault.
+        ``kind`` is a type token, its last part (``VirtualMachineScaleSet``), or ``TOKEN::NAME`` for one resource.
+        Return the number of the fault.
         """
         if action not in ACTIONS:
             raise ValueError(f"no such fault: {action!r}; known: {', '.join(ACTIONS)}")
@@ -237,42 +239,47 @@ class World:
             ).fetchall()
         return [Fault(*row) for row in rows]
 
-    def strike(self, op: str, token: str) -> "After":
-        """Count a call and let a planned fault strike: raise, wait, or return what happens to the answer."""
+    def strike(self, op: str, token: str, name: str = "") -> "After":
+        """Count a call about a resource and let a planned fault strike: raise, wait, or return what the answer does."""
         short = token.rsplit(":", 1)[-1]
-        struck: list[tuple[str, float, str]] = []
-        late: list[tuple[int, float]] = []
         with self.transaction():
             rows = self._db.execute(
-                "SELECT n, nth, action, seconds, message, seen FROM faults "
-                "WHERE done=0 AND op=? AND kind IN (?, ?) ORDER BY n",
-                (op, token, short),
+                "SELECT n, op, kind, nth, action, seconds, message, seen, done FROM faults "
+                "WHERE done=0 AND op=? AND kind IN (?, ?, ?) ORDER BY n",
+                (op, token, short, f"{token}::{name}"),
             ).fetchall()
-            for n, nth, action, seconds, message, seen in rows:
-                hit = seen + 1 == nth
-                # One that is late has struck once the work is done: whoever waits for that may then end a process.
-                self._db.execute("UPDATE faults SET seen=seen+1, done=? WHERE n=?", (int(hit and action != "late"), n))
-                if hit and action == "late":
-                    late.append((n, seconds))
-                elif hit:
-                    struck.append((action, seconds, message))
-        for action, seconds, message in struck:
-            if seconds:
-                time.sleep(seconds)
-            if action == "fail":
-                raise CloudError("InternalError", message or f"planned fault: {op} of {short} fails")
-            if action == "no-stock":
-                raise CloudError("NoStock", message or f"no machine of the requested size is in stock for {short}")
-        return After(any(action == "lost" for action, _, _ in struck), tuple(late))
+            met = [Fault(*row) for row in rows]
+            self._db.executemany("UPDATE faults SET seen=seen+1 WHERE n=?", [(fault.n,) for fault in met])
+        due = [fault for fault in met if fault.seen + 1 == fault.nth]
+        for fault in due:
+            if fault.action != "late":
+                time.sleep(fault.seconds)
+            if fault.action not in ("late", "lost"):
+                self.mark_struck(fault.n)
+            if fault.action == "fail":
+                raise CloudError("InternalError", fault.message or f"planned fault: {op} of {short} fails")
+            if fault.action == "no-stock":
+                sold_out = f"no machine of the requested size is in stock for {short}"
+                raise CloudError("NoStock", fault.message or sold_out)
+        return After(
+            tuple(fault.n for fault in due if fault.action == "lost"),
+            tuple((fault.n, fault.seconds) for fault in due if fault.action == "late"),
+        )
+
+    def mark_struck(self, number: int) -> None:
+        """Write down that a fault has happened, and no sooner: whoever waits for that may then end a process."""
+        with self._lock:
+            self._db.execute("UPDATE faults SET done=1 WHERE n=?", (number,))
 
     def answer(self, after: "After") -> None:
         """Let what a planned fault does to an answer happen, now that the work is done."""
         for n, seconds in after.late:
-            with self._lock:
-                self._db.execute("UPDATE faults SET done=1 WHERE n=?", (n,))
+            self.mark_struck(n)
             end = time.monotonic() + seconds
             while (left := end - time.monotonic()) > 0 and any(fault.n == n for fault in self.faults()):
                 time.sleep(min(left, 0.2))
+        for n in after.lost:
+            self.mark_struck(n)
         if after.lost:
             raise LostAnswer
 

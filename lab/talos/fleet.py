@@ -7,7 +7,7 @@ there it applies and resets here too, with the real talosctl. What the program i
 import threading
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +16,7 @@ import yaml
 from lab.world import CloudError, World
 
 from . import machines, talosctl
+from .api_faults import planned_faults
 from .nodes import KUBERNETES_PORT, Machine, Node, TalosNodes
 from .talosctl import Piped
 
@@ -33,6 +34,7 @@ class Fleet:
         self._nodes: TalosNodes | None = None
         self._lock = threading.Lock()
         self._under_way: set[str] = set()
+        self._faults = ExitStack()
 
     def hold(self, wanted: Mapping[str, Mapping[str, object] | None]) -> dict[str, str]:
         """Let machines exist, each with its address and disk; return where each answers, by its address.
@@ -51,6 +53,7 @@ class Fleet:
         nodes.start()
         self._nodes = nodes
         self._switch(wanted)
+        self._faults.enter_context(planned_faults(self._world, nodes))
         return {address: nodes.endpoint(address) for address in wanted}
 
     def resume(self) -> None:
@@ -128,9 +131,9 @@ class Fleet:
 
     def stop(self) -> None:
         """End the nodes; they come back as they are."""
+        self._faults.close()
         if self._nodes is not None:
             self.follow()
-        if self._nodes is not None:
             self._nodes.stop()
             self._nodes = None
 

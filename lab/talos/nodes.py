@@ -32,9 +32,10 @@ KUBERNETES_PORT = 6443
 FIRST = 11
 """The last byte of the first node's address; the balancer's is one less."""
 
-FaultKind = Literal["slow", "hang", "refuse", "lose", "die", "perish"]
-"""What a call meets: an answer late, no answer, a refusal, an answer that is lost on its way although all was done, the
-machine's end before anything was done (of a stream: after some messages), or its end after all was done."""
+FaultKind = Literal["slow", "hang", "refuse", "lose", "late", "die", "perish"]
+"""What a call meets: an answer late, no answer, a refusal, an answer that is lost on its way although all was done, one
+that is held back until the fault is taken away, the machine's end before anything was done (of a stream: after some
+messages), or its end after all was done."""
 
 _PATIENCE = 30.0
 _T = TypeVar("_T")
@@ -409,6 +410,10 @@ class TalosNodes:
         body = {"kind": kind, "method": method, "node": node, "times": times, "skip": skip, "delay": delay}
         body |= {"code": code, "text": text, "after": after, "boot": boot}
         return int(self._ask("POST", "/faults", body)["id"])
+
+    def struck(self) -> set[int]:
+        """Return the faults that a call has met; one that is ``late`` once it holds an answer back, until `heal`."""
+        return {one["id"] for one in self._ask("GET", "/faults") if one["held" if one["kind"] == "late" else "done"]}
 
     def heal(self, fault: int = 0) -> None:
         """Take a fault away, or all."""

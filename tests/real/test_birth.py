@@ -5,6 +5,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,9 @@ from talos_cluster import CONTROL_PLANES, Cluster
 
 from lab import tools
 from lab.places import ROOT
+from lab.talos.api_faults import planned_faults
 from lab.talos.nodes import Machine, TalosNodes
+from lab.world import World
 from stacks.settings_machines import Machine as MachineSettings
 
 pytestmark = pytest.mark.real
@@ -100,6 +103,21 @@ def test_a_bootstrap_whose_answer_is_lost_is_adopted(empty: Cluster) -> None:
     empty.wait_ready()
     assert bootstraps(empty) == {"cp-1": 1}
     assert len(empty.nodes.etcds()) == 1
+
+
+def test_a_fault_of_the_world_holds_back_the_answer_to_a_bootstrap(empty: Cluster, tmp_path: Path) -> None:
+    world = World(tmp_path / "world")
+    number = world.plan_fault("create", "talos-api:Bootstrap::cp-1", "late", seconds=600)
+    with planned_faults(world, empty.nodes), ThreadPoolExecutor() as pool:
+        birth = pool.submit(etcd_bootstrap.create, props(empty))
+        empty.wait_ready()
+        empty.nodes.wait("struck", lambda _: bool(world.faults()[0].done))
+        answers = [event.code for event in empty.nodes.events(kind="answer", method="Bootstrap")]
+        world.withdraw_faults([number])
+        birth.result(60)
+    world.close()
+    assert "OK" not in answers
+    assert empty.nodes.events(kind="answer", method="Bootstrap")[-1].code == "OK"
 
 
 def test_a_cluster_that_somebody_started_by_hand_is_adopted(empty: Cluster) -> None:

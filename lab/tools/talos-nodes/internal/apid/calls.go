@@ -157,6 +157,12 @@ func (s *Server) serve(ctx context.Context, c *call, handle func(context.Context
 
 	err := handle(ctx)
 
+	if fault != nil && fault.Kind == "late" && err == nil {
+		for ctx.Err() == nil && s.fleet.Faults.Hold(fault.ID) {
+			time.Sleep(50 * time.Millisecond)
+		}
+	}
+
 	if fault != nil && fault.Kind == "lose" {
 		return errLost
 	}

@@ -105,9 +105,9 @@ func arm(f *fleet.Fleet, r *http.Request) (any, error) {
 	}
 
 	switch fault.Kind {
-	case "slow", "hang", "refuse", "lose", "die", "perish":
+	case "slow", "hang", "refuse", "lose", "late", "die", "perish":
 	default:
-		return nil, bad("kind: %q is none of slow, hang, refuse, lose, die, perish", fault.Kind)
+		return nil, bad("kind: %q is none of slow, hang, refuse, lose, late, die, perish", fault.Kind)
 	}
 
 	if fault.Node != "*" && f.ByName(fault.Node) == nil {

@@ -10,7 +10,7 @@ type Fault struct {
 	ID     int    `json:"id"`
 	Node   string `json:"node"`   // a node's name, or * for all
 	Method string `json:"method"` // a pattern for what stands behind the last slash, such as Etcd*
-	Kind   string `json:"kind"`   // slow, hang, refuse, die, lose
+	Kind   string `json:"kind"`   // slow, hang, refuse, die, lose, late
 	Times  int    `json:"times"`  // how many calls; 0 for all until it is taken away
 	Skip   int    `json:"skip"`   // so many calls go through first
 	Delay  Millis `json:"delay"`  // slow: how long a call waits
@@ -19,6 +19,7 @@ type Fault struct {
 	After  int    `json:"after"`  // die: so many messages of a stream are still sent
 	Boot   bool   `json:"boot"`   // die: whether the machine comes up again
 	Done   int    `json:"done"`   // calls that it met
+	Held   bool   `json:"held"`   // late: whether it holds back the answer to work that is done
 }
 
 // Faults are the faults that wait for a call.
@@ -54,6 +55,22 @@ func (f *Faults) Remove(id int) {
 	}
 
 	f.list = kept
+}
+
+// Hold notes that a fault holds an answer back, and says whether it is still armed.
+func (f *Faults) Hold(id int) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	for _, fault := range f.list {
+		if fault.ID == id {
+			fault.Held = true
+
+			return true
+		}
+	}
+
+	return false
 }
 
 // List returns the faults.
