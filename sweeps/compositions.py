@@ -10,6 +10,7 @@ import yaml
 
 from bench.program import Recorder
 from lab.sdk_schema import MODULES
+from lab.talos.api_faults import PREFIX
 
 from . import helpers
 from .inputs import plan
@@ -26,6 +27,8 @@ BY_OURS = {
     "aliyun": ("alicloud:ecs/imageImport:ImageImport", "alicloud:oss/bucketObject:BucketObject"),
 }
 """What the program's own custom resources make in the clouds."""
+SCALING_CONFIGURATION = "alicloud:ess/scalingConfiguration:ScalingConfiguration"
+_APPLY = "talos:machine/configurationApply:ConfigurationApply"
 
 
 def configuration(stack: str) -> dict[str, Any]:
@@ -89,16 +92,33 @@ def kinds_met(stack: str, op: str) -> tuple[str, ...]:
     if op == "update":
         before, after = _declared(stack), _declared(stack, after=True)
         return _of_providers(kind for (kind, name), inputs in before.items() if after[kind, name] != inputs)
-    # An object is deleted as soon as the image is made of it, and a blob goes with its account.
-    gone = ("alicloud:oss/bucketObject:BucketObject", "azure-native:storage:PageBlob") if op == "delete" else ()
-    return tuple(kind for kind in kinds(stack) if kind not in gone)
+    # An object is deleted as soon as the image is made of it; the others go with their account and their group.
+    gone = ("alicloud:oss/bucketObject:BucketObject", "azure-native:storage:PageBlob", SCALING_CONFIGURATION)
+    return tuple(kind for kind in kinds(stack) if op != "delete" or kind not in gone)
+
+
+def steps(stack: str, op: str) -> tuple[str, ...]:
+    """Return what goes wrong in an operation: the `kinds_met`, and in the `cluster` stack each machine by itself.
+
+    Things of a cloud are alike. Machines are not: each meets the cluster in another state.
+    """
+    met = kinds_met(stack, op)
+    if stack != "cluster":
+        return met
+    cluster = configuration(stack)["config"]["hybrid-talos:settings"]["cluster"]
+    first, *others = (machine["address"] for machine in cluster["controlPlanes"])
+    if op == "delete":
+        machines = (first, *others, *(machine["address"] for machine in cluster["workers"]))
+        leaves = (f"{PREFIX}EtcdLeaveCluster::{address}" for address in others)
+        return (*met, *leaves, *(f"{PREFIX}Reset::{address}" for address in machines))
+    applies = sorted(f"{kind}::{name}" for kind, name in _declared(stack) if kind == _APPLY)
+    birth = [f"{PREFIX}Bootstrap::{first}"] if op == "create" else []
+    return (*(kind for kind in met if kind != _APPLY), *applies, *birth)
 
 
 def declared_kinds(stack: str) -> set[str]:
     """Return those of the `kinds` that the state knows by their own names, each as often as there are."""
-    # One whose answer was lost stays until its group goes: docs/interrupted.md.
-    several = ("alicloud:ess/scalingConfiguration:ScalingConfiguration",)
-    return set(kinds(stack)).difference(several, *BY_OURS.values())
+    return set(kinds(stack)).difference(*BY_OURS.values())
 
 
 def changed(settings: dict[str, Any]) -> None:

@@ -20,8 +20,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from . import helpers
-from .compositions import BY_OURS, CHAINS, CLOUDS, changed, declared_kinds, kinds_met, lab_of
-from .injection import VICTIMS, Fault
+from .compositions import BY_OURS, CHAINS, CLOUDS, SCALING_CONFIGURATION, changed, declared_kinds, lab_of, steps
+from .injection import LOCKING, VICTIMS, Fault
 from .interrupted import recover
 from .outcome import Outcome, not_survived
 from .runs import ENDS, Bench, Broken, held, leaks, made_twice
@@ -51,7 +51,7 @@ def _calls(stack: str) -> tuple[str, ...]:
 
 def every(stack: str, way: str) -> tuple[Fault, ...]:
     """Return a fault of one way for each kind that a stack makes, changes and deletes, and each function it calls."""
-    calls = [(op, kind) for op in OPERATIONS if (op, way) != NOBODY for kind in kinds_met(stack, op)]
+    calls = [(op, kind) for op in OPERATIONS if (op, way) != NOBODY for kind in steps(stack, op)]
     return tuple(Fault(stack, op, kind, way) for op, kind in (*calls, *product(["invoke"], _calls(stack))))
 
 
@@ -98,11 +98,12 @@ def rounds(seed: int, sample: int) -> list[tuple[Fault, ...]]:
     """
     stacks = tuple(chain(*CHAINS))
     if not sample:
-        # Those that take longest first, so that rounds side by side end together.
-        return [every(stack, way) for stack in reversed(stacks) for way in reversed(WAYS)]
+        # The worst ways first, which take longest too.
+        ways = sorted(WAYS, key=lambda way: way not in ("lost", *LOCKING))
+        return [every(stack, way) for way in ways for stack in stacks]
     source = random.Random(seed)
     dealt = [
-        Fault(stack, op, source.choice(kinds_met(stack, op)), way)
+        Fault(stack, op, source.choice(steps(stack, op)), way)
         for stack, op, way in islice(_turns(source), sample * len(WAYS))
     ]
     calls = [Fault(stack, "invoke", call, way) for stack in stacks for call in _calls(stack) for way in WAYS]
@@ -130,10 +131,13 @@ class Life:
     def play(self) -> None:
         """Go through the life; Broken says what did not hold."""
         before = {}
+        secrets = [helpers.AZURE_MARKER, helpers.ALIYUN_MARKER]
         for stack, bench in self.benches.items():
             before[stack] = held(bench.lab)
             self._phase(stack, "create", "up")
             self._look(bench)
+            if stack not in CLOUDS:
+                secrets += helpers.credentials(bench.lab.outputs(show_secrets=True)).values()
         for stack, bench in self.benches.items():
             if any((fault.stack, fault.op) == (stack, "update") for fault in self.faults):
                 bench.lab = bench.lab.with_settings(self.folder / f"changed.{stack}.yaml", changed)
@@ -147,7 +151,7 @@ class Life:
                 raise Broken(f"after the destroy of {stack} the state still holds resources")
         state = [path.read_bytes() for path in (self.folder / "lab" / "state").rglob("*") if path.is_file()]
         printed = [text for bench in self.benches.values() for text in bench.printed]
-        if leaks([*printed, *state], (helpers.AZURE_MARKER, helpers.ALIYUN_MARKER)):
+        if leaks([*printed, *state], secrets):
             raise Broken("a secret stands in clear in what was printed, or in the state")
 
     def _phase(self, stack: str, op: str, verb: str) -> None:
@@ -178,8 +182,11 @@ class Life:
     def _look(self, bench: Bench) -> None:
         bench.must("preview", "--expect-no-changes")
         up = [each.lab for each in self.benches.values() if each.printed]
-        declared = sorted(set().union(*map(declared_kinds, self.benches)))
-        if found := made_twice(up, declared, tuple(chain(*BY_OURS.values()))):
+        declared = set().union(*map(declared_kinds, self.benches))
+        if any(fault.op in ("create", "invoke") and fault.action in ("lost", *LOCKING) for fault in self.met):
+            # One whose answer was lost stays until its group goes: docs/interrupted.md.
+            declared.discard(SCALING_CONFIGURATION)
+        if found := made_twice(up, sorted(declared), tuple(chain(*BY_OURS.values()))):
             raise Broken(f"the clouds hold more than the stacks know: {', '.join(found)}")
 
 
@@ -189,6 +196,8 @@ def run(planned: Sequence[tuple[Fault, ...]], journal: Path | None, jobs: int = 
     left = [faults for faults in planned if not set(map(str, faults)) <= set(done)]
     tried = sum(map(len, planned))
     survived = tried - sum(map(len, left))
+    if survived:
+        print(f"{survived} were survived before, as {journal} says, and are not tried again", flush=True)
     for count, (faults, ended) in enumerate(_played(left, jobs), len(planned) - len(left) + 1):
         survived += ended.survived
         if ended.broken:

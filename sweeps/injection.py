@@ -64,7 +64,7 @@ def run_with_faults(lab: Lab, words: Sequence[str], faults: Sequence[Fault]) -> 
 
 def _plan(world: World, fault: Fault) -> int:
     if fault.action in VICTIMS:
-        # The worst moment: the work is done, and nobody knows.
+        # The worst moment: the work is done, and nobody knows yet.
         return world.plan_fault(fault.op, fault.kind, "late", seconds=_PATIENCE)
     return world.plan_fault(fault.op, fault.kind, fault.action, seconds=_DELAY)
 

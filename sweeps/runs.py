@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
+from lab.azure import blob_store
 from lab.world import World
 
 from . import helpers
@@ -83,7 +84,11 @@ def made_twice(labs: Sequence[Lab], kinds: Sequence[str], ours: Sequence[str]) -
     world = World(labs[0].folder)
     try:
         records = [
-            (record.package, record.kind.rsplit("/", 1)[-1], record.id)
+            (
+                record.package,
+                "PageBlob" if record.kind == blob_store.KIND else record.kind.rsplit("/", 1)[-1],
+                record.id,
+            )
             for record in world.find()
             if not record.doc.get("builtin")
         ]

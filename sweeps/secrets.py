@@ -195,12 +195,18 @@ def _written(lab: helpers.Lab, folder: Path) -> dict[str, list[bytes]]:
     with Watch(temporary) as watch:
         bench = Bench(lab)
         refusals = [Fault("hybrid", "create", kind, "fail") for kind in ("Secret", "VirtualMachineScaleSet")]
-        kill = Fault("hybrid", "create", "ScalingConfiguration", "program")
+        # While it holds the cluster's keys, and before a refusal can end it.
+        kill = Fault("hybrid", "create", "ConfigurationApply", "program")
         # So that one run meets more than one of them.
         up = ("up", *loud, str(events / "hybrid.json"), "--continue-on-error")
-        bench.until_done(*up, faults=[*refusals, kill], between=lambda _: None)
-        if kill not in bench.met:
-            raise Broken("the program was not killed, so that nothing can be said of what that leaves")
+        bench.until_done(
+            *up,
+            faults=[*refusals, kill],
+            # The next run would write over them.
+            between=lambda _: (events / "hybrid.json").rename(events / f"failed-{len(bench.met)}.json"),
+        )
+        if idle := [str(fault) for fault in (*refusals, kill) if fault not in bench.met]:
+            raise Broken(f"{', '.join(idle)} did not strike, so that nothing can be said of what that leaves")
         places["the logs of an up that is refused, killed and repeated"] = [text.encode() for text in bench.printed]
         changed = lab.with_settings(folder / "changed.yaml", _relabel)
         for words in (("--json",), ("--markdown",), ("--diff", *_LOUD)):

@@ -17,13 +17,14 @@ from types import SimpleNamespace
 import pytest
 import typer
 
+from lab.azure import blob_store
 from lab.process_tree import kill_tree, tree
 from lab.world import LostAnswer, World
 from stacks import COMPOSITIONS
 from stacks.settings import load
 from sweeps import helpers, injection, inputs, interrupted, runs, secrets
 from sweeps.__main__ import _end
-from sweeps.compositions import configuration, kinds, kinds_met
+from sweeps.compositions import BY_OURS, configuration, kinds, kinds_met, steps
 from sweeps.faults import ACTIONS, INVOKES, NOBODY, OPERATIONS, WAYS, Ended, matching, rounds, run
 from sweeps.injection import VICTIMS, Fault
 from sweeps.outcome import Outcome
@@ -42,7 +43,7 @@ def test_the_smallest_sample_has_every_stack_operation_and_way(seed: int) -> Non
     assert {fault.stack for fault in tried} == set(COMPOSITIONS)
     assert {fault.op for fault in tried} == set(OPERATIONS)
     assert sorted(fault.action for fault in tried) == sorted(WAYS)
-    assert all(fault.kind in kinds_met(fault.stack, fault.op) for fault in tried)
+    assert all(fault.kind in steps(fault.stack, fault.op) for fault in tried)
     assert all((fault.op, fault.action) != NOBODY for fault in tried)
     # Alone, none can hide another one, so that each has to strike.
     assert len({(fault.stack, fault.op) for fault in tried}) == len(tried)
@@ -60,7 +61,7 @@ def test_all_rounds_together_try_every_kind_of_all_stacks_in_every_way() -> None
         Fault(stack, op, kind, way)
         for stack in COMPOSITIONS
         for op in OPERATIONS
-        for kind in kinds_met(stack, op)
+        for kind in steps(stack, op)
         for way in (*ACTIONS, *VICTIMS)
         if (op, way) != NOBODY
     } == {fault for fault in tried if fault.op != "invoke"}
@@ -134,9 +135,35 @@ def test_a_late_answer_is_held_back_after_the_work(tmp_path: Path) -> None:
     assert [fault.done for fault in world.faults()] == [0, 0]
     world.answer(after)
     assert [fault.done for fault in world.faults()] == [1, 0]
+    after = world.strike("create", "azure-native:network:Subnet")
+    # Killed here, nothing would have been lost.
+    assert [fault.done for fault in world.faults()] == [1, 0]
     with pytest.raises(LostAnswer):
-        world.answer(world.strike("create", "azure-native:network:Subnet"))
+        world.answer(after)
+    assert [fault.done for fault in world.faults()] == [1, 1]
     world.close()
+
+
+def test_a_fault_of_one_resource_spares_the_others_of_its_kind(tmp_path: Path) -> None:
+    world = World(tmp_path)
+    world.plan_fault("create", "a:b:Kind::second", "lost")
+    assert [bool(world.strike("create", "a:b:Kind", name).lost) for name in ("first", "second")] == [False, True]
+    world.close()
+
+
+def test_what_no_state_knows_is_found_in_the_clouds(tmp_path: Path) -> None:
+    subnet = "azure-native:network:Subnet"
+    world = World(tmp_path)
+    for name in ("known", "twice"):
+        world.put("azure-native", "Subnet", name, {})
+        world.put("azure-native", blob_store.KIND, f"account/images/{name}", {})
+    world.close()
+    state = [{"type": subnet, "id": "known"}, {"type": "pulumi-python:dynamic:Resource", "id": "account/images/known"}]
+    lab = SimpleNamespace(folder=tmp_path, state=lambda: state)
+    assert runs.made_twice([lab], [subnet], BY_OURS["azure"]) == [  # type: ignore[list-item]
+        "1 azure-native Subnet",
+        "azure-native PageBlob account/images/twice",
+    ]
 
 
 def test_what_the_program_says_is_seen_in_a_file_alone(capfd: pytest.CaptureFixture[str]) -> None:
