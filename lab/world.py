@@ -252,9 +252,12 @@ class World:
             self._db.executemany("UPDATE faults SET seen=seen+1 WHERE n=?", [(fault.n,) for fault in met])
         due = [fault for fault in met if fault.seen + 1 == fault.nth]
         for fault in due:
+            if fault.action == "slow":
+                # From its start: whoever waits for it may end a process in the middle of the call.
+                self.mark_struck(fault.n)
             if fault.action != "late":
                 time.sleep(fault.seconds)
-            if fault.action not in ("late", "lost"):
+            if fault.action in ("fail", "no-stock"):
                 self.mark_struck(fault.n)
             if fault.action == "fail":
                 raise CloudError("InternalError", fault.message or f"planned fault: {op} of {short} fails")
