@@ -18,6 +18,7 @@ from .cluster_life import ARRIVAL
 from .cluster_work import (
     Cluster,
     Etcd,
+    TimeIsUp,
     another_going_down,
     answers,
     healthy_member,
@@ -312,25 +313,48 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
         with cluster.nodes() as nodes:
             nodes.cordon(machine.name)
             nodes.drain(machine.name, drain_seconds, bare=True, say=cluster.say)
+    _take_out(cluster, machine, own, etcd, problem)
+    return True
+
+
+def _take_out(
+    cluster: Cluster, machine: Machine, own: life_plan.Voter, etcd: Etcd, gate: Callable[[Etcd], str | None]
+) -> None:
+    """Take a member out of etcd; after a call that failed ask again, whenever ``gate`` has nothing against it."""
+
+    def ask(member: life_plan.Voter, now: Etcd) -> TalosError | None:
+        try:
+            if member.healthy:
+                cluster.talos.leave_etcd(machine)
+            else:
+                # It cannot leave by itself.
+                cluster.talos.remove_etcd_member(healthy_member(cluster, now, machine.address), member.id)
+        except TalosError as error:
+            # The answer may be lost while the work is done; etcd itself tells.
+            return error
+        return None
+
     cluster.say(f"{machine.name}: leaving etcd")
-    failure: TalosError | None = None
-    try:
-        if own.healthy:
-            cluster.talos.leave_etcd(machine)
-        else:
-            # It cannot leave by itself.
-            cluster.talos.remove_etcd_member(healthy_member(cluster, etcd, machine.address), own.id)
-    except TalosError as error:
-        # The answer may be lost while the work is done; etcd itself tells.
-        failure = error
-    why = f"; talosctl said: {failure}" if failure else ""
+    failure = ask(own, etcd)
 
     def still_there(now: Etcd) -> str | None:
-        there = life_plan.find(now.voters, machine.name, machine.address) is not None
-        return f"etcd still lists it{why}" if there else None
+        nonlocal failure
+        member = life_plan.find(now.voters, machine.name, machine.address)
+        if member is None:
+            return None
+        if failure:
+            if member.healthy and not own.healthy:
+                # It was not drained, and one that was taken for dead would not be reset.
+                raise WorkError(f"{machine.name} was not removed: its etcd works again. Next: run the command again")
+            if reason := gate(now):
+                return reason
+            failure = ask(member, now)
+        return "etcd still lists it" + (f"; talosctl said: {failure}" if failure else "")
 
-    wait_for_etcd(cluster, f"{machine.name} should leave etcd", cluster.limits.health, still_there)
-    return True
+    try:
+        wait_for_etcd(cluster, f"{machine.name} should leave etcd", cluster.limits.health, still_there)
+    except TimeIsUp as error:
+        raise WorkError(f"{error}. Next: look at `talosctl etcd members`, then run the command again") from None
 
 
 def _others_without_vote(cluster: Cluster, machine: Machine) -> list[Machine]:

@@ -48,6 +48,14 @@ def test_a_configuration_is_corrected_long_after_a_birth_that_broke_off() -> Non
     gate(cluster, MACHINE, control_plane=True, before=[], reboots=True)
 
 
+def test_a_machine_that_is_silent_before_the_birth_is_named_with_what_was_heard() -> None:
+    other = Machine("cp-2", "192.0.2.2", "192.0.2.2")
+    boxes = {MACHINE.address: Box(MACHINE.address, dead=True), other.address: Box(other.address)}
+    cluster = cluster_in(World(random.Random(1), boxes=boxes), [MACHINE, other])
+    with pytest.raises(WorkError, match=r"whether it is a member of etcd \(cp-1: .*code = Unavailable\)"):
+        gate(cluster, MACHINE, control_plane=True, before=[], reboots=True)
+
+
 def test_a_configuration_that_talos_refuses_reboots_nothing() -> None:
     class Refusing(FakeTalos):
         def stage(self, machine: Machine, configuration: Sequence[str]) -> None:

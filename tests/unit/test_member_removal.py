@@ -2,6 +2,8 @@
 
 import base64
 import random
+from collections.abc import Callable
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -9,7 +11,7 @@ import trustme
 from hybrid_talos import etcd_members
 from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.etcd_members import remove_control_plane
-from hybrid_talos.talos_calls import Machine
+from hybrid_talos.talos_calls import Machine, TalosError
 from hybrid_talos.work_provider import WorkError
 from life_world import Box, Entry, FakeTalos, World, cluster_in
 
@@ -106,3 +108,66 @@ def test_credentials_that_have_ended_take_no_machine_for_dead() -> None:
             etcd_members.delete(props)
     with pytest.raises(WorkError, match="renews them, then this again; when it is gone for good, take it out of the"):
         etcd_members.delete({**props, "teardown": True})
+
+
+def refuse_once(monkeypatch: pytest.MonkeyPatch, call: str, meanwhile: Callable[[], None] = lambda: None) -> None:
+    works = getattr(FakeTalos, call)
+
+    def refused(*_: object, **__: object) -> None:
+        monkeypatch.setattr(FakeTalos, call, works)
+        meanwhile()
+        raise TalosError("etcdserver: unhealthy cluster")
+
+    monkeypatch.setattr(FakeTalos, call, refused)
+
+
+def three_alone() -> tuple[World, Cluster]:
+    world, _, cluster = cluster_of_three(Watched, joins=False)
+    return world, replace(cluster, members=cluster.members[:3])
+
+
+@pytest.mark.parametrize("teardown", [False, True], ids=["removal", "teardown"])
+@pytest.mark.parametrize("call", ["leave_etcd", "remove_etcd_member", "reset"])
+def test_what_was_refused_is_asked_again(monkeypatch: pytest.MonkeyPatch, call: str, teardown: bool) -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.3"].etcd_broken = call == "remove_etcd_member"
+    refuse_once(monkeypatch, call)
+    if teardown:
+        etcd_members.take_down(cluster, machine(3), control_plane=True)
+    else:
+        remove_control_plane(cluster, machine(3), 0)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+    assert not world.boxes["192.0.2.3"].configured
+    assert world.snapshots == 1
+
+
+@pytest.mark.parametrize("change", [{"dead": True}, {"stops_at": float("inf")}], ids=["dies", "goes down"])
+def test_it_is_not_asked_again_when_the_others_need_it_by_then(
+    monkeypatch: pytest.MonkeyPatch, change: dict[str, object]
+) -> None:
+    world, cluster = three_alone()
+    refuse_once(monkeypatch, "leave_etcd", lambda: vars(world.boxes["192.0.2.1"]).update(change))
+    with pytest.raises(WorkError, match="cp-3 should leave etcd.*cp-1"):
+        remove_control_plane(cluster, machine(3), 0)
+    assert len(world.voters()) == 3
+
+
+def test_one_that_works_again_after_a_refusal_is_not_removed_without_its_drain(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    box = world.boxes["192.0.2.3"]
+    box.dead = True
+    refuse_once(monkeypatch, "remove_etcd_member", lambda: setattr(box, "dead", False))
+    with pytest.raises(WorkError, match="cp-3 was not removed: its etcd works again. Next: run the command again"):
+        remove_control_plane(cluster, machine(3), 60)
+    assert len(world.voters()) == 3
+    remove_control_plane(cluster, machine(3), 60)
+    assert not world.boxes["192.0.2.3"].configured
+
+
+def test_a_refusal_that_stays_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refused(*_: object) -> None:
+        raise TalosError("etcdserver: unhealthy cluster")
+
+    monkeypatch.setattr(FakeTalos, "leave_etcd", refused)
+    with pytest.raises(WorkError, match=r"talosctl said: etcdserver: unhealthy cluster\. Next: .*etcd members"):
+        remove_control_plane(three_alone()[1], machine(3), 0)
