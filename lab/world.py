@@ -243,12 +243,8 @@ class World:
         """Count a call about a resource and let a planned fault strike: raise, wait, or return what the answer does."""
         short = token.rsplit(":", 1)[-1]
         with self.transaction():
-            rows = self._db.execute(
-                "SELECT n, op, kind, nth, action, seconds, message, seen, done FROM faults "
-                "WHERE done=0 AND op=? AND kind IN (?, ?, ?) ORDER BY n",
-                (op, token, short, f"{token}::{name}"),
-            ).fetchall()
-            met = [Fault(*row) for row in rows]
+            kinds = (token, short, f"{token}::{name}")
+            met = [fault for fault in self.faults() if not fault.done and fault.op == op and fault.kind in kinds]
             self._db.executemany("UPDATE faults SET seen=seen+1 WHERE n=?", [(fault.n,) for fault in met])
         due = [fault for fault in met if fault.seen + 1 == fault.nth]
         for fault in due:

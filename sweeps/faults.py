@@ -159,24 +159,13 @@ class Life:
         bench = self.benches[stack]
         mine = [fault for fault in self.faults if fault.stack == stack and fault.op in ops]
         others = [each.lab for each in self.benches.values() if each.printed and each is not bench]
-        told = len(bench.met)
-
-        def tell() -> None:
-            nonlocal told
-            news, told = bench.met[told:], len(bench.met)
-            for fault in news:
-                print(f"struck: {fault}", flush=True)
 
         def between(said: str) -> None:
-            tell()
             # A destroy makes nothing, so that nothing can be lost.
             if op != "delete" and (taken := recover(bench, said, others)):
                 print(f"{stack}: taken up as docs/interrupted.md says: {', '.join(taken)}", flush=True)
 
-        try:
-            bench.until_done(verb, "--yes", "--skip-preview", faults=mine, between=between)
-        finally:
-            tell()
+        bench.until_done(verb, "--yes", "--skip-preview", faults=mine, between=between)
         print(f"{stack}: {op}d", flush=True)
 
     def _look(self, bench: Bench) -> None:

@@ -56,7 +56,7 @@ def run_with_faults(lab: Lab, words: Sequence[str], faults: Sequence[Fault]) -> 
             started = warm.Started(lab.command(*words), lab.environment)
             killed = _watch(started, world, {n: fault for n, fault in planned.items() if fault.action in VICTIMS})
             done = started.result(_PATIENCE)
-            met = [fault for n, fault in planned.items() if n in _struck(world) and fault.action not in VICTIMS]
+            met = [planned[n] for n in sorted(planned.keys() & _struck(world)) if planned[n].action not in VICTIMS]
         finally:
             world.withdraw_faults(fault.n for fault in world.faults())
     return Run(done.returncode, done.stdout, done.stderr), met + killed

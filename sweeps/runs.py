@@ -35,6 +35,8 @@ class Bench:
         """Run a command of the lab to its end, whatever that is, with ``faults`` in its way."""
         run, met = run_with_faults(self.lab, words, faults) if faults else (self.lab.run(*words, code=None), [])
         self.met += met
+        for fault in met:
+            print(f"struck: {fault}", flush=True)
         if any(fault.action in LOCKING for fault in met):
             # As the CLI says: the lock of a killed run is taken away by hand. There may be none.
             self.must("cancel", "--yes")
