@@ -65,11 +65,12 @@ def components() -> list[Figure]:
 @app.command()
 def scale(
     pools: Annotated[str, typer.Option(help="Pools over both clouds, in growing order.")] = "1,10,100,500",
+    rounds: Annotated[int, typer.Option(min=1, help="How often each is previewed.")] = 5,
 ) -> list[Figure]:
     """Measure how previews of the real engine grow with pools and machines, in the lab."""
     from . import scale as measured
 
-    return measured.run(Console(), tuple(int(number) for number in pools.split(",")))
+    return measured.run(Console(), tuple(int(number) for number in pools.split(",")), rounds=rounds)
 
 
 @app.command()

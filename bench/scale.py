@@ -1,8 +1,8 @@
 """How previews of the real engine grow with the cluster, in the lab.
 
 Each program runs as `pulumi preview` on an empty stack. The processor time and memory of every process under it are
-read while it runs, so that the program's own share, the engine's and that of the lab's simulated clouds stand apart,
-and other programs on the machine hardly matter.
+read while it runs, so that the program's own share, the engine's and that of the lab's simulated clouds stand apart.
+Processor time still varies with what else the machine does, and a slope, which is a difference, varies far more.
 """
 
 import json
@@ -12,9 +12,10 @@ import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from statistics import median
+from typing import Any, NamedTuple
 
 import psutil
 import yaml
@@ -33,6 +34,18 @@ MACHINES = ((3, 200), (9, 2), (9, 100), (9, 200))
 AIM_GROWTH = 1.20
 """The program may take this much more time for a pool or a worker among many than for one among few."""
 _LOOK_EVERY = 0.05
+
+
+class Size(NamedTuple):
+    """How large a stack is."""
+
+    pools: int
+    control_planes: int
+    workers: int
+
+    def __str__(self) -> str:
+        pools = f"{self.pools} pool{'s' * (self.pools != 1)}"
+        return f"{pools}, {self.control_planes} control planes, {self.workers} workers"
 
 
 @dataclass
@@ -153,53 +166,75 @@ def preview(config: dict[str, Any], folder: Path) -> Preview:
     return Preview(wall, plan.stat().st_size, len(json.loads(plan.read_text())["steps"]), used)
 
 
-def run(console: Console, pools: Sequence[int] = POOLS, machines: Sequence[tuple[int, int]] = MACHINES) -> list[Figure]:
-    """Measure, print a table, and return what one more pool or worker adds among many against among few."""
-    table = Table(title="Previews on the real engine, in the lab: processor time of the program and of the engine")
-    for column in (
-        "pools",
-        "control planes",
-        "workers",
-        "steps",
-        "plan",
-        "program / engine",
-        "program",
-        "engine",
-        "memory",
-    ):
+def measure(console: Console, sizes: Sequence[Size], rounds: int) -> dict[Size, list[Preview]]:
+    """Preview all sizes in turn, round after round, so that a busy minute of the machine does not meet one alone."""
+
+    def once(size: Size, status: str) -> Preview:
+        with tempfile.TemporaryDirectory(prefix="bench-scale-") as folder, console.status(status):
+            return preview(settings(*size), Path(folder))
+
+    once(Size(1, 3, 0), "compiling what previews import")
+    found: dict[Size, list[Preview]] = {size: [] for size in sizes}
+    for count in range(1, rounds + 1):
+        for size, previews in found.items():
+            previews.append(once(size, f"round {count} of {rounds}: {size}"))
+        console.print(f"round {count} of {rounds} is measured")
+    return found
+
+
+def typical(previews: Sequence[Preview]) -> Preview:
+    """Return the median of each thing that the rounds of one preview took."""
+    used = {}
+    for kind in previews[0].used:
+        each = [one.used.get(kind, Used()) for one in previews]
+        used[kind] = Used(median(one.seconds for one in each), median(one.peak for one in each))
+    return replace(previews[0], wall=median(one.wall for one in previews), used=used)
+
+
+def table_of(previews: Mapping[Size, Preview]) -> Table:
+    """Return a row for each size, which fits into 80 columns."""
+    table = Table(title="Previews on the real engine: processor time, and the program's memory", box=None)
+    for column in ("pools", "control\nplanes", "workers", "steps", "plan", "program", "engine", "ratio", "memory"):
         table.add_column(column, justify="right")
-    found: dict[tuple[int, int, int], Preview] = {}
-    with tempfile.TemporaryDirectory(prefix="bench-scale-") as folder, console.status("compiling what previews import"):
-        preview(settings(1, 3, 0), Path(folder))
-    for size in [*((each, 3, 2) for each in pools), *((2, *each) for each in machines)]:
-        with tempfile.TemporaryDirectory(prefix="bench-scale-") as folder, console.status(f"{size[0]} pools"):
-            found[size] = one = preview(settings(*size), Path(folder))
+    for size, one in previews.items():
         program, engine = one.used["program"], one.used["engine"]
         table.add_row(
             *map(str, size),
             str(one.steps),
             f"{one.plan / 2**20:.1f} MiB",
-            f"{program.seconds / engine.seconds:.2f}",
             f"{program.seconds:.1f} s",
             f"{engine.seconds:.1f} s",
+            f"{program.seconds / engine.seconds:.2f}",
             f"{program.peak:.0f} MiB",
         )
-    console.print(table)
-    most = max((planes for planes, _ in machines), default=0)
-    by_workers = {workers: found[2, planes, workers] for planes, workers in machines if planes == most}
-    figures = [*slopes("pool", {each: found[each, 3, 2] for each in pools}), *slopes("static worker", by_workers)]
+    return table
+
+
+def run(
+    console: Console, pools: Sequence[int] = POOLS, machines: Sequence[tuple[int, int]] = MACHINES, *, rounds: int
+) -> list[Figure]:
+    """Measure, print a table, and return what one more pool or worker adds among many against among few."""
+    of_pools, of_machines = [Size(each, 3, 2) for each in pools], [Size(2, *each) for each in machines]
+    found = measure(console, [*of_pools, *of_machines], rounds)
+    medians = {size: typical(previews) for size, previews in found.items()}
+    console.print(table_of(medians))
+    most = max((size.control_planes for size in of_machines), default=0)
+    figures = [
+        *slopes("pool", {size.pools: found[size] for size in of_pools}),
+        *slopes("static worker", {size.workers: found[size] for size in of_machines if size.control_planes == most}),
+    ]
     for figure in figures:
         console.print(
             f"{figure.what}: {judged(figure.ratio, AIM_GROWTH)} times that of {figure.against} ({figure.took})"
         )
-    return [*figures, *(share(*size, one) for size, one in found.items())]
+    return [*figures, *(share(size, one) for size, one in medians.items())]
 
 
-def share(pools: int, control_planes: int, workers: int, one: Preview) -> Figure:
+def share(size: Size, one: Preview) -> Figure:
     """Return the processor time of the program against that of the engine, with all else that a preview took."""
     program, engine, custom = one.used["program"], one.used["engine"], one.used.get("custom resources", Used())
     return Figure(
-        f"preview: {pools} pool{'s' * (pools != 1)}, {control_planes} control planes, {workers} workers: the program",
+        f"preview: {size}: the program",
         "the engine",
         program.seconds / engine.seconds,
         None,
@@ -208,16 +243,20 @@ def share(pools: int, control_planes: int, workers: int, one: Preview) -> Figure
     )
 
 
-def slopes(thing: str, previews: Mapping[int, Preview]) -> list[Figure]:
-    """Return what one more of a thing costs among many against among few, of previews by how many they have."""
+def slopes(thing: str, previews: Mapping[int, Sequence[Preview]]) -> list[Figure]:
+    """Return what one more of a thing costs among many against among few, of rounds by how many they have."""
     if len(previews) < 3:
         return []
-    few, some, many = sorted(previews)[-3:]
+    few, some, many = counts = sorted(previews)[-3:]
     figures = []
     for what, unit, size_of in _GROWING:
-        cost = growth({each: size_of(previews[each]) for each in (few, some, many)})
+        cost = growth({each: size_of(typical(previews[each])) for each in counts})
+        alone = [growth({each: size_of(previews[each][n]) for each in counts}) for n in range(len(previews[few]))]
+        ratios = [one.ratio for one in alone if one.ratio is not None]
         if cost.ratio is not None:
             took = f"{cost.many:.3g} {unit}, {cost.few:.3g} {unit}"
+            if len(ratios) > 1:
+                took += f"; single rounds {min(ratios):.2f} to {max(ratios):.2f}"
             name = f"{what}: one more {thing}, {some} to {many}"
             figures.append(Figure(name, f"{few} to {some}", cost.ratio, AIM_GROWTH, took))
     return figures

@@ -78,15 +78,15 @@ def test_previews_are_compiled_before_the_first_is_measured(monkeypatch: pytest.
         return scale.Preview(1.0, 1, 1, used)
 
     monkeypatch.setattr(scale, "preview", preview)
-    scale.run(Console(quiet=True), (2, 4), ())
-    assert runs == [1, 1, 2]
+    scale.run(Console(quiet=True), (2, 4), (), rounds=2)
+    assert runs == [1, 1, 2, 1, 2]
     assert VARIABLE not in environment.keeping()
 
 
 def test_what_a_preview_took_is_shown_and_not_judged(tmp_path: Path) -> None:
     host = scale.kind_of(["python3", "-u", "-m", "pulumi.dynamic", "127.0.0.1:1"])
     used = {"program": scale.Used(3, 200), "engine": scale.Used(2, 100), host: scale.Used(1, 50)}
-    report.write("scale", [scale.share(10, 3, 2, scale.Preview(9.0, 2**20, 70, used))], tmp_path)
+    report.write("scale", [scale.share(scale.Size(10, 3, 2), scale.Preview(9.0, 2**20, 70, used))], tmp_path)
     assert (tmp_path / "figures.md").read_text().splitlines()[-1] == (
         "| 1.50 | none |  | preview: 10 pools, 3 control planes, 2 workers: the program | the engine "
         "| 3.0 s, 2.0 s; 200 MiB, 100 MiB; custom resources 1.0 s; plan of 70 steps, 1.0 MiB |"
@@ -101,5 +101,15 @@ def test_what_grows_with_the_square_of_the_workers_misses_its_aim(monkeypatch: p
         return scale.Preview(1.0, workers**2, workers, {"program": used, "engine": used})
 
     monkeypatch.setattr(scale, "preview", preview)
-    held = {figure.what.partition(":")[0]: figure.held for figure in scale.run(Console(quiet=True), ()) if figure.aim}
+    figures = scale.run(Console(quiet=True), (), rounds=3)
+    held = {figure.what.partition(":")[0]: figure.held for figure in figures if figure.aim}
     assert held == {"program": True, "engine": True, "program's memory": True, "plan": False}
+
+
+def test_a_round_that_was_disturbed_decides_no_slope_and_is_shown() -> None:
+    def rounds(*seconds: float) -> list[scale.Preview]:
+        return [scale.Preview(1, 1, 1, dict.fromkeys(("program", "engine"), scale.Used(each, 1))) for each in seconds]
+
+    program = scale.slopes("pool", {10: rounds(1, 1, 1), 20: rounds(2, 2, 2), 30: rounds(5, 3, 3)})[0]
+    assert program.ratio == pytest.approx(1)
+    assert program.took.endswith("single rounds 1.00 to 3.00")
