@@ -114,11 +114,12 @@ def delete(props: Properties) -> None:
         except TalosError as error:
             # The answer may be lost while the work is done; etcd itself tells.
             etcd = look_at_etcd(cluster)
-            if life_plan.dead_strangers(etcd.voters, {}):
+            if not etcd.voters or life_plan.dead_strangers(etcd.voters, {}):
+                by_hand = f"; if it ends here again, {step} before" if (step := removal_by_hand(etcd)) else ""
                 # Once this resource is gone, nobody tries again, and no machine that is alive may leave.
                 raise WorkError(
                     f"a dead control plane was not taken out of etcd, and no other was removed: {error}. Next: run the "
-                    f"command again; if it ends here again, {removal_by_hand(etcd)} before"
+                    f"command again{by_hand}"
                 ) from None
         except WorkError as error:
             # Nobody who is known can do it, now or later: the removal of the machines goes as far as it can.

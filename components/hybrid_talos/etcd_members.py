@@ -193,7 +193,7 @@ def _others_vote(cluster: Cluster, machine: Machine) -> bool:
 
     def look() -> str | None:
         found.append(look_at_etcd(cluster))
-        return found[-1].problem or None
+        return found[-1].problem or found[-1].unborn_but(machine.address)
 
     with suppress(WorkError):
         cluster.wait(f"removal of {machine.name}", cluster.limits.lost, look)
@@ -274,7 +274,7 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
 
     def problem(etcd: Etcd) -> str | None:
         if not etcd.born:
-            return etcd.unborn_but(machine.address)
+            return etcd.unborn_but("" if alive else machine.address)
         own = life_plan.find(etcd.voters, machine.name, machine.address)
         wanted = 1 if teardown else len(cluster.members)
         reason = life_plan.removal_problem(etcd.voters, own, wanted) if own is not None else None
@@ -286,7 +286,7 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
                 "take this change of the control planes back, run `pulumi up` so that all of them join, then make it "
                 "again"
             )
-        if reason or own is None or not own.healthy:
+        if reason or own is None:
             return reason
         return another_going_down(cluster, etcd, machine.address)
 
@@ -313,46 +313,47 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
         with cluster.nodes() as nodes:
             nodes.cordon(machine.name)
             nodes.drain(machine.name, drain_seconds, bare=True, say=cluster.say)
-    _take_out(cluster, machine, own, etcd, problem)
+    _take_out(cluster, machine, problem, was_healthy=own.healthy)
     return True
 
 
-def _take_out(
-    cluster: Cluster, machine: Machine, own: life_plan.Voter, etcd: Etcd, gate: Callable[[Etcd], str | None]
-) -> None:
-    """Take a member out of etcd; after a call that failed ask again, whenever ``gate`` has nothing against it."""
+def _take_out(cluster: Cluster, machine: Machine, gate: Callable[[Etcd], str | None], *, was_healthy: bool) -> None:
+    """Take a member out of etcd, and ask again after a call that failed.
 
-    def ask(member: life_plan.Voter, now: Etcd) -> TalosError | None:
+    ``gate`` stands right before each call: a snapshot, a drain or a call that fails may have taken minutes.
+    """
+
+    def still_there(etcd: Etcd) -> str | None:
+        if not etcd.voters:
+            return "no member of etcd answers"
+        return "etcd still lists it" if life_plan.find(etcd.voters, machine.name, machine.address) else None
+
+    def ask(etcd: Etcd) -> str | None:
+        own = life_plan.find(etcd.voters, machine.name, machine.address)
+        if own is None:
+            return still_there(etcd)
+        if own.healthy and not was_healthy:
+            # It was not drained, and one that was taken for dead would not be reset.
+            raise WorkError(f"{machine.name} was not removed: its etcd works again. Next: run the command again")
+        # One answer that is missing does not make it a dead member, which may go more easily.
+        judged = [replace(voter, healthy=was_healthy) if voter is own else voter for voter in etcd.voters]
+        if reason := gate(Etcd(judged)):
+            return reason
         try:
-            if member.healthy:
+            if own.healthy:
                 cluster.talos.leave_etcd(machine)
             else:
                 # It cannot leave by itself.
-                cluster.talos.remove_etcd_member(healthy_member(cluster, now, machine.address), member.id)
+                cluster.talos.remove_etcd_member(healthy_member(cluster, etcd, machine.address), own.id)
         except TalosError as error:
-            # The answer may be lost while the work is done; etcd itself tells.
-            return error
+            # The answer may be lost while the work is done; the next look tells.
+            return f"talosctl said: {error}"
         return None
 
     cluster.say(f"{machine.name}: leaving etcd")
-    failure = ask(own, etcd)
-
-    def still_there(now: Etcd) -> str | None:
-        nonlocal failure
-        member = life_plan.find(now.voters, machine.name, machine.address)
-        if member is None:
-            return None
-        if failure:
-            if member.healthy and not own.healthy:
-                # It was not drained, and one that was taken for dead would not be reset.
-                raise WorkError(f"{machine.name} was not removed: its etcd works again. Next: run the command again")
-            if reason := gate(now):
-                return reason
-            failure = ask(member, now)
-        return "etcd still lists it" + (f"; talosctl said: {failure}" if failure else "")
-
     try:
-        wait_for_etcd(cluster, f"{machine.name} should leave etcd", cluster.limits.health, still_there)
+        for step in (ask, still_there):
+            wait_for_etcd(cluster, f"{machine.name} should leave etcd", cluster.limits.health, step)
     except TimeIsUp as error:
         raise WorkError(f"{error}. Next: look at `talosctl etcd members`, then run the command again") from None
 

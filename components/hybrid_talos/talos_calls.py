@@ -15,6 +15,10 @@ class Unreachable(TalosError):
     """Nothing answered, or nothing in time."""
 
 
+class NotAsked(Unreachable):
+    """No way to the machine was found, so that a change was not even sent."""
+
+
 class NotOfThisCluster(TalosError):
     """Something answered with certificates that are not this cluster's: a machine in maintenance mode, mostly."""
 

@@ -20,7 +20,7 @@ from .cluster_work import (
 )
 from .etcd_joins import Joins
 from .life_props import Properties
-from .talos_calls import Machine, NodeStatus, TalosError, Unreachable
+from .talos_calls import Machine, NodeStatus, NotAsked, TalosError, Unreachable
 from .work_provider import WorkError, changed, is_unknown
 
 _INSTALLED = ": upgrade completed"
@@ -97,6 +97,12 @@ def upgrade(cluster: Cluster, task: Task) -> str:
 
     try:
         cluster.talos.upgrade(machine, target.image, cluster.limits.upgrade, heard)
+    except NotAsked as error:
+        _uncordon(cluster, task, quiet=True)
+        raise WorkError(
+            f"the upgrade of {machine.name} was not begun: {error}. Next: see that it is reached, then run `pulumi up` "
+            "again"
+        ) from None
     except TalosError as error:
         # The answer may be lost while the work goes on; the machine itself tells.
         failure = error

@@ -21,6 +21,7 @@ from .talos_calls import (
     Machine,
     MachineStatus,
     NodeStatus,
+    NotAsked,
     NotOfThisCluster,
     Say,
     Service,
@@ -183,7 +184,7 @@ class TalosctlApi:
         """Take etcd's snapshot and yield it, encrypted for public keys of age; raises at its end if it is not whole."""
         from .snapshot_stream import encrypted_snapshot  # noqa: PLC0415 - loads a library that few calls need
 
-        ends = self._reach(machine, lambda ends: self._that_answer(machine, ends))
+        ends = self._way_to(machine)
         return encrypted_snapshot(self._run, replace(machine, endpoint=",".join(ends)), recipients)
 
     def upgrade(self, machine: Machine, image: str, seconds: float, say: Say) -> None:
@@ -274,7 +275,7 @@ class TalosctlApi:
 
     def _change(self, machine: Machine, words: Sequence[str], seconds: float, descriptors: tuple[int, ...] = ()) -> str:
         # Looked for first, so that a change is asked for once: an answer that is lost may belong to work that is done.
-        ends = self._reach(machine, lambda ends: self._that_answer(machine, ends))
+        ends = self._way_to(machine)
         return self._run.follow(
             words, endpoints=ends, node=machine.address, seconds=seconds, say=lambda _: None, descriptors=descriptors
         )
@@ -282,12 +283,20 @@ class TalosctlApi:
     def _follow(
         self, machine: Machine, words: Sequence[str], seconds: float, say: Say, *, silence: bool = False
     ) -> str:
-        ends = self._reach(machine, lambda ends: self._that_answer(machine, ends))
+        ends = self._way_to(machine)
         return self._run.follow(words, endpoints=ends, node=machine.address, seconds=seconds, say=say, silence=silence)
 
-    def _that_answer(self, machine: Machine, ends: Sequence[str]) -> Sequence[str]:
-        self._run.run(["version", "--json"], endpoints=ends, node=machine.address, seconds=_LOOK)
-        return ends
+    def _way_to(self, machine: Machine) -> Sequence[str]:
+        """Return the endpoints through which a machine answers."""
+
+        def that_answer(ends: Sequence[str]) -> Sequence[str]:
+            self._run.run(["version", "--json"], endpoints=ends, node=machine.address, seconds=_LOOK)
+            return ends
+
+        try:
+            return self._reach(machine, that_answer)
+        except Unreachable as error:
+            raise NotAsked(str(error)) from None
 
     def _reach(self, machine: Machine, call: Callable[[Sequence[str]], T]) -> T:
         """Call a machine directly, and through the control planes when that does not get there."""

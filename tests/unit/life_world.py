@@ -117,6 +117,8 @@ class Faults:
     kill: float = 0.0
     die: float = 0.0
     most_dead: int = 0
+    outage: float = 0.0
+    """Several machines are not reached for a while, and work on among themselves."""
 
 
 @dataclass
@@ -137,6 +139,8 @@ class World:
     forgotten: list[str] = field(default_factory=list)
     """Ids of bootstrap tokens that were deleted."""
     snapshots: int = 0
+    cut_off: dict[str, float] = field(default_factory=dict)
+    """Until when no call gets to a machine, by its address."""
     stopping: float = 90
     """Seconds that the pods of a machine take to end."""
 
@@ -222,6 +226,9 @@ class World:
 
     def running(self, box: Box) -> bool:
         return not box.dead and self.now >= box.up_at
+
+    def reached(self, box: Box) -> bool:
+        return self.running(box) and self.now >= self.cut_off.get(box.address, 0)
 
     def box_of(self, entry: Entry) -> Box | None:
         return next((box for box in self.boxes.values() if box.member == entry.id), None)
@@ -384,8 +391,11 @@ class FakeTalos:
             raise Killed
         if dice < world.faults.kill + world.faults.refuse * (0.3 if change else 1):
             raise Unreachable(f"{machine.name}: code = Unavailable")
+        if world.faults.outage and world.rng.random() < world.faults.outage:
+            until = world.now + world.rng.choice([5, 20, 60])
+            world.cut_off = {address: until for address in world.boxes if world.rng.random() < 0.7}
         box = world.boxes[machine.address]
-        if not world.running(box):
+        if not world.reached(box):
             raise Unreachable(f"{machine.name}: code = Unavailable")
         if not box.configured:
             raise NotOfThisCluster(f"{machine.name}: x509: certificate signed by unknown authority")
@@ -405,7 +415,7 @@ class FakeTalos:
 
     def in_maintenance(self, machine: Machine) -> bool:
         box = self.world.boxes[machine.address]
-        return self.world.running(box) and not box.configured
+        return self.world.reached(box) and not box.configured
 
     def identity(self, machine: Machine) -> Identity:
         box = self._call(machine)

@@ -13,8 +13,9 @@ from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.rotation import KUBERNETES, Step, next_step
 from hybrid_talos.talos_calls import Machine
 from hybrid_talos.versions import check_pair
+from hybrid_talos.work_provider import WorkError
 from life_engine import Refused, Settings, Stack
-from life_world import Box, Faults, World, cluster_in
+from life_world import Box, Faults, Killed, World, cluster_in
 
 LIVES = int(os.environ.get("HYBRID_TALOS_LIVES", "300"))
 """How many; a change of the work on clusters should see more than the usual run has time for."""
@@ -157,7 +158,8 @@ def heal(world: World, known: set[str]) -> None:
 class Life:
     """One cluster from birth on, with a seed of its own."""
 
-    def __init__(self, seed: int, *, protect: bool = True) -> None:
+    def __init__(self, seed: int, *, protect: bool = True, outage: float = 0) -> None:
+        self.outage = outage
         self.rng = random.Random(seed)
         self.world = World(self.rng)
         self.stack = Stack(self.world, self.rng)
@@ -188,6 +190,7 @@ class Life:
             kill=self.rng.choice([0, 0.01, 0.05]),
             die=self.rng.choice([0, 0, 0.001, 0.01]),
             most_dead=1,
+            outage=self.outage,
         )
 
     def attempt(self) -> str:
@@ -288,3 +291,25 @@ def test_a_life_without_protection_and_its_end(seed: int) -> None:
     settings = life.settings
     for address in (*settings.control_planes.values(), *settings.workers.values()):
         assert not life.world.boxes[address].configured
+
+
+@pytest.mark.parametrize("seed", range(LIVES // 5))
+def test_a_life_with_outages_of_the_network(seed: int) -> None:
+    life = Life(seed, outage=0.02)
+    with opened(life.world):
+        life.live()
+
+
+@pytest.mark.parametrize("seed", range(LIVES // 2))
+def test_a_teardown_with_failures_kills_and_outages(seed: int) -> None:
+    life = Life(seed, protect=False, outage=0.05)
+    with opened(life.world):
+        life.settle()
+        for _ in range(10):
+            life.world.faults = replace(life.trouble(), die=0)
+            with suppress(Killed, WorkError):
+                life.stack.destroy()
+            life.world.advance(200)
+        life.world.faults = Faults()
+        life.stack.destroy()
+    assert not [box.name for box in life.world.boxes.values() if box.configured], life.world.story()

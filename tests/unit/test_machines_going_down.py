@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 from hybrid_talos import etcd_members
+from hybrid_talos.talos_calls import NotAsked
 from life_cluster import SETTINGS, WORKERS, cluster
 from life_engine import Settings
-from life_world import Box, World
+from life_world import Box, FakeTalos, World
 
 
 @pytest.fixture(autouse=True)
@@ -53,3 +54,13 @@ def test_one_on_its_way_into_a_new_talos_is_not_installed_again() -> None:
         assert stack.up(replace(SETTINGS, talos="1.13.0")) == "done"
         upgraded = {line.split()[2] for line in stack.world.log if line.split()[1] == "upgrade"}
         assert upgraded == {"cp-2", "cp-3", *WORKERS}
+
+
+def test_one_that_was_never_asked_to_upgrade_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+    def unsent(*_: object) -> None:
+        raise NotAsked("code = Unavailable")
+
+    monkeypatch.setattr(FakeTalos, "upgrade", unsent)
+    with cluster() as stack:
+        assert "the upgrade of cp-1 was not begun" in stack.up(replace(SETTINGS, talos="1.13.0"))
+        assert not any(node.cordoned for node in stack.world.nodes.values())

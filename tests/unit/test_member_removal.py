@@ -2,18 +2,23 @@
 
 import base64
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 
 import pytest
 import trustme
-from hybrid_talos import etcd_members
+from hybrid_talos import cluster_health, etcd_members, life_props
 from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.etcd_members import remove_control_plane
-from hybrid_talos.talos_calls import Machine, TalosError
+from hybrid_talos.talos_calls import Machine, TalosError, Unreachable
 from hybrid_talos.work_provider import WorkError
-from life_world import Box, Entry, FakeTalos, World, cluster_in
+from life_world import Box, Entry, FakeNodes, FakeTalos, World, cluster_in
+
+LOOK = ("etcd_members", "services")
+"""The calls by which a machine is asked about etcd."""
 
 
 class Watched(FakeTalos):
@@ -116,7 +121,7 @@ def refuse_once(monkeypatch: pytest.MonkeyPatch, call: str, meanwhile: Callable[
     def refused(*_: object, **__: object) -> None:
         monkeypatch.setattr(FakeTalos, call, works)
         meanwhile()
-        raise TalosError("etcdserver: unhealthy cluster")
+        raise TalosError("etcdserver: leader changed")
 
     monkeypatch.setattr(FakeTalos, call, refused)
 
@@ -166,8 +171,81 @@ def test_one_that_works_again_after_a_refusal_is_not_removed_without_its_drain(m
 
 def test_a_refusal_that_stays_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
     def refused(*_: object) -> None:
-        raise TalosError("etcdserver: unhealthy cluster")
+        raise TalosError("etcdserver: leader changed")
 
     monkeypatch.setattr(FakeTalos, "leave_etcd", refused)
-    with pytest.raises(WorkError, match=r"talosctl said: etcdserver: unhealthy cluster\. Next: .*etcd members"):
+    with pytest.raises(WorkError, match=r"talosctl said: etcdserver: leader changed\. Next: .*etcd members"):
         remove_control_plane(three_alone()[1], machine(3), 0)
+
+
+def miss_once(monkeypatch: pytest.MonkeyPatch, calls: Sequence[str], *names: str) -> None:
+    """Let the next of each call to each of some machines get no answer."""
+
+    def missing(works: Callable[[FakeTalos, Machine], object], left: set[str]) -> object:
+        def call(talos: FakeTalos, asked: Machine) -> object:
+            if asked.name in left:
+                left.remove(asked.name)
+                raise Unreachable("code = Unavailable")
+            return works(talos, asked)
+
+        return call
+
+    for name in calls:
+        monkeypatch.setattr(FakeTalos, name, missing(getattr(FakeTalos, name), set(names)))
+
+
+@pytest.mark.parametrize("refused", [False, True], ids=["at first", "after a refusal"])
+def test_a_look_that_met_no_member_wipes_no_voter(monkeypatch: pytest.MonkeyPatch, refused: bool) -> None:
+    world, cluster = three_alone()
+    # From now on one machine answers that it has no etcd, as those of a cluster do that was never started.
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    world.advance(200)
+    blind = partial(miss_once, monkeypatch, LOOK, "cp-1", "cp-2")
+    if refused:
+        refuse_once(monkeypatch, "leave_etcd", blind)
+    else:
+        blind()
+    etcd_members.take_down(cluster, machine(2), control_plane=True)
+    assert [entry.name for entry in world.voters()] == ["cp-1"]
+
+
+def test_a_look_that_met_no_member_does_not_show_that_a_dead_one_is_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.3"].dead = True
+    refuse_once(monkeypatch, "remove_etcd_member", partial(miss_once, monkeypatch, LOOK, "cp-1", "cp-2"))
+    monkeypatch.setattr(life_props, "cluster_of", lambda _: nullcontext(cluster))
+    with pytest.raises(WorkError, match="Next: run the command again$"):
+        cluster_health.delete({"teardown": True})
+
+
+@pytest.mark.parametrize("taken_for_ill", [False, True])
+@pytest.mark.parametrize("moment", ["drain", "refusal"])
+def test_it_stays_while_another_reboots_that_began_after_the_first_look(
+    monkeypatch: pytest.MonkeyPatch, moment: str, taken_for_ill: bool
+) -> None:
+    world, cluster = three_alone()
+    world.advance(5)
+
+    def reboot(*_: object, **__: object) -> None:
+        world.reboot(world.boxes["192.0.2.1"])
+        if taken_for_ill:
+            miss_once(monkeypatch, ["etcd_problem"], "cp-3")
+
+    if moment == "drain":
+        monkeypatch.setattr(FakeNodes, "drain", reboot)
+    else:
+        refuse_once(monkeypatch, "leave_etcd", reboot)
+    remove_control_plane(cluster, machine(3), 60)
+    # The world itself raises when quorum is lost.
+    world.advance(300)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+
+
+def test_one_that_only_seems_ill_stays_while_another_reboots(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    world.advance(5)
+    world.reboot(world.boxes["192.0.2.1"])
+    monkeypatch.setattr(FakeTalos, "etcd_problem", lambda _, asked: "too slow" if asked.name == "cp-3" else "")
+    remove_control_plane(cluster, machine(3), 0)
+    world.advance(300)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from hybrid_talos.secret_file import pipe_file, secret_file
-from hybrid_talos.talos_calls import Machine, NotOfThisCluster, TalosError, Unreachable
+from hybrid_talos.talos_calls import Machine, NotAsked, NotOfThisCluster, TalosError, Unreachable
 from hybrid_talos.talosctl_api import TalosctlApi, table
 from hybrid_talos.talosctl_run import Talosctl, check_kubernetes, find_talosctl, talosconfig
 from hybrid_talos.versions import parse
@@ -120,6 +120,16 @@ def test_errors_show_no_secret(script: Script) -> None:
     assert token not in text
     assert "Zz9Zz9" not in text
     assert "ab" * 32 in text
+
+
+@pytest.mark.parametrize(("failing", "kind"), [("--json", NotAsked), ("upgrade", Unreachable)])
+def test_a_change_that_was_not_sent_is_told_from_one_without_an_answer(
+    script: Script, failing: str, kind: type[TalosError]
+) -> None:
+    script(f'case "$*" in *{failing}*) echo "rpc error: code = Unavailable" >&2; exit 1;; esac')
+    with pytest.raises(TalosError) as error:
+        TalosctlApi(CREDENTIALS, []).upgrade(Machine("cp-1", "192.0.2.1", "192.0.2.1"), "image", 30, print)
+    assert type(error.value) is kind
 
 
 def test_one_that_goes_on_may_take_long_and_one_that_falls_silent_may_not(script: Script) -> None:
