@@ -12,7 +12,7 @@
 #   make docs        the pages, schema and drawing that are made from the program's own types and settings, anew
 #   make lock        requirements.lock and what is made of it anew, after a pin has changed
 #   make audit       look the locked packages up among the known vulnerabilities (needs the internet); audit-npm those of npm
-#   make sbom        dist/sbom.cdx.json, what the virtual environment is made of
+#   make sbom        dist/sbom.cdx.json, the locked Python packages with their hashes
 #   make clean-lab   forget the lab's stacks and clouds
 #   make setup       only the virtual environment and the tools
 
@@ -145,17 +145,19 @@ lock: venv
 
 # Without --strict a package that could not be looked up counts as one without a vulnerability.
 audit: venv
+	@echo "This needs the internet: a mirror of packages knows no advisories, and calls every package not found."
 	$(BIN)/pip-audit --strict --require-hashes --disable-pip -r requirements.lock
 
 # Tools of tests and benchmarks, so that only grave ones stop it.
 audit-npm:
+	@echo "This needs the internet: a mirror of packages may refuse the question."
 	@status=0; for lock in lab/tools/*/package-lock.json; do \
 		echo "$$lock"; npm audit --prefix "$${lock%/*}" --package-lock-only --audit-level high || status=1; \
 	done; exit $$status
 
 sbom: venv
 	@mkdir -p dist
-	$(BIN)/cyclonedx-py environment --output-reproducible --output-file dist/sbom.cdx.json $(BIN)/python
+	$(BIN)/cyclonedx-py requirements --pyproject pyproject.toml --output-reproducible --output-file dist/sbom.cdx.json requirements.lock
 
 clean-lab:
 	rm -rf .lab
