@@ -5,6 +5,7 @@ from enum import StrEnum
 from typing import Annotated
 
 import typer
+from pydantic import PositiveInt, TypeAdapter, ValidationError
 from rich.console import Console
 
 from .report import Figure
@@ -64,13 +65,17 @@ def components() -> list[Figure]:
 
 @app.command()
 def scale(
-    pools: Annotated[str, typer.Option(help="Pools over both clouds, in growing order.")] = "1,10,100,500",
+    pools: Annotated[str, typer.Option(help="Numbers of pools over both clouds, with commas.")] = "1,10,100,500",
     rounds: Annotated[int, typer.Option(min=1, help="How often each is previewed.")] = 5,
 ) -> list[Figure]:
     """Measure how previews of the real engine grow with pools and machines, in the lab."""
     from . import scale as measured
 
-    return measured.run(Console(), tuple(int(number) for number in pools.split(",")), rounds=rounds)
+    try:
+        counts = TypeAdapter(set[PositiveInt]).validate_python(pools.split(","))
+    except ValidationError:
+        raise typer.BadParameter("expected numbers from 1 on, such as 1,10,100", param_hint="--pools") from None
+    return measured.run(Console(), sorted(counts), rounds=rounds)
 
 
 @app.command()

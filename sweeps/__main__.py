@@ -7,10 +7,12 @@ import tempfile
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
 import typer
+from pydantic import TypeAdapter, ValidationError
 
 from .outcome import Outcome
 
@@ -19,6 +21,8 @@ app = typer.Typer(add_completion=False, help=__doc__, pretty_exceptions_enable=F
 Seed = Annotated[int, typer.Option(help="What is sampled; the same number tries the same.")]
 
 
+_SWEEPS = ("faults", "updates", "secrets", "inputs")
+"""The longest first."""
 _AT_ONCE = 2
 """Much of an `up` is waiting, so that two keep two cores busy."""
 
@@ -69,38 +73,47 @@ def _secrets() -> Outcome:
         return run(Path(folder))
 
 
-def _sampled(seed: int) -> tuple[tuple[str, ...], ...]:
-    """Return the sweeps as they are when all of them run, the longest first."""
-    return (
-        ("faults", "--sample", "1", "--seed", str(seed)),
-        ("updates", "--edits", "10", "--seed", str(seed)),
-        ("secrets",),
-        ("inputs", "--examples", "300", "--seed", str(seed)),
-    )
-
-
-def _alone(words: tuple[str, ...]) -> tuple[str, bool]:
+def _alone(name: str, seed: int) -> tuple[str, bool]:
     """Run one sweep in a process of its own; print what it says, and return its last line and whether all held."""
     last = ""
     # Unbuffered, so that its progress is seen.
     with subprocess.Popen(
-        [sys.executable, "-u", "-m", "sweeps", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        [sys.executable, "-u", "-m", "sweeps", "--seed", str(seed), name],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
     ) as sweep:
         for line in sweep.stdout or ():
             last = line.rstrip("\n")
-            print(f"{words[0]:>7} | {last}", flush=True)
-    return last if last.startswith(f"{words[0]}: ") else f"{words[0]}: broke off", sweep.returncode == 0
+            print(f"{name:>7} | {last}", flush=True)
+    return last if last.startswith(f"{name}: ") else f"{name}: broke off", sweep.returncode == 0
 
 
 @app.callback(invoke_without_command=True)
 def all_of_them(context: typer.Context, seed: Seed = 1) -> None:
     """Run all sweeps, each with a sample, two at a time."""
-    if context.invoked_subcommand is None:
-        with ThreadPoolExecutor(_AT_ONCE) as pool:
-            ended = list(pool.map(_alone, _sampled(seed)))
-        print("\n" + "\n".join(last for last, _ in ended))
-        if not all(good for _, good in ended):
-            raise typer.Exit(1)
+    if context.invoked_subcommand is not None:
+        context.default_map = {context.invoked_subcommand: {"seed": seed}}
+        return
+    with ThreadPoolExecutor(_AT_ONCE) as pool:
+        ended = list(pool.map(partial(_alone, seed=seed), _SWEEPS))
+    print("\n" + "\n".join(last for last, _ in ended))
+    if not all(good for _, good in ended):
+        raise typer.Exit(1)
+
+
+def _usable(journal: Path | None) -> Path | None:
+    """Begin a journal, or refuse it now: it is written next when a whole round is over."""
+    if journal is not None:
+        try:
+            if not journal.exists():
+                journal.write_text("[]")
+            TypeAdapter(list[str]).validate_json(journal.read_bytes())
+        except OSError as error:
+            raise typer.BadParameter(f"{journal}: {error.strerror}") from None
+        except ValidationError:
+            raise typer.BadParameter(f"{journal} is no journal of faults; name a new file") from None
+    return journal
 
 
 @app.command()
@@ -109,11 +122,13 @@ def faults(
     seed: Seed = 1,
     sample: Annotated[
         int, typer.Option(min=0, help="Faults of each way to go wrong; 0: all kinds of all stacks, in every way.")
-    ] = 3,
+    ] = 1,
     only: Annotated[
         list[str] | None, typer.Option(help="Just these faults, with * for any text; may stand often.")
     ] = None,
-    journal: Annotated[Path | None, typer.Option(help="Keeps what was survived, and goes on from there.")] = None,
+    journal: Annotated[
+        Path | None, typer.Option(callback=_usable, help="Keeps what was survived, and goes on from there.")
+    ] = None,
     jobs: Annotated[int, typer.Option(min=1, help="Rounds side by side; each keeps about one core busy.")] = 1,
     show: Annotated[bool, typer.Option("--list", help="Name the faults, and try none.")] = False,
 ) -> None:
@@ -135,8 +150,13 @@ def faults(
 @app.command()
 def inputs(
     seed: Seed = 1,
-    examples: Annotated[int, typer.Option(min=1, help="How many settings are tried.")] = 300,
-    file: Annotated[Path | None, typer.Option(help="Just these settings, as a run has written them down.")] = None,
+    examples: Annotated[
+        int, typer.Option(min=1, help="How many changed settings are tried, beside the good files.")
+    ] = 300,
+    file: Annotated[
+        Path | None,
+        typer.Option(exists=True, dir_okay=False, help="Just these settings, as a run has written them down."),
+    ] = None,
 ) -> None:
     """Change good settings at random: they either plan, or are refused in one message."""
     from .inputs import again, run
@@ -147,7 +167,7 @@ def inputs(
 @app.command()
 def updates(
     seed: Seed = 1,
-    edits: Annotated[int, typer.Option(min=1, help="How many edits follow each other.")] = 8,
+    edits: Annotated[int, typer.Option(min=1, help="How many edits follow each other.")] = 10,
 ) -> None:
     """Edit the settings at random, step by step: each edit touches what it is about, and no more."""
     _end(lambda: _updates(seed, edits))
