@@ -6,6 +6,7 @@ release that lacks one is left as it is there.
 """
 
 import functools
+import itertools
 import traceback
 import weakref
 from typing import Any
@@ -24,7 +25,8 @@ def take_shortcuts() -> None:
         _leave_out_unread_urns()
     if hasattr(registration, "_get_source_position_for_frame"):
         _remember_source_positions()
-    if all(hasattr(cycles, name) for name in ("_add_dep", "_deps", "_reachable")):
+    searches = all(hasattr(cycles, name) for name in ("_add_dep", "_deps", "_reachable"))
+    if searches and hasattr(registration, "resource_output"):
         _search_cycles_where_there_may_be_one()
 
 
@@ -56,19 +58,36 @@ def _remember_source_positions() -> None:
 
 
 def _search_cycles_where_there_may_be_one() -> None:
-    """Search what a resource depends on for a cycle only when something depends on it already, and without recursion.
+    """Search for a cycle only where the order of declaration leaves room for one, and without recursion.
 
     The SDK searches for each dependency anew, one generator in the other. Machines that change one after the other
     are a long chain: two hundred took half a minute, and several hundred would end with a RecursionError.
     """
     depended_on: weakref.WeakSet[resources.Resource] = weakref.WeakSet()
-    add = cycles._add_dep
+    places: weakref.WeakKeyDictionary[resources.Resource, int] = weakref.WeakKeyDictionary()
+    count = itertools.count()
+    # The last one on which an earlier one depends, as the provider of Kubernetes does on the control planes.
+    furthest = -1
+    add, urn_of = cycles._add_dep, registration.resource_output
+
+    def place(resource: resources.Resource) -> int:
+        # What stands for a URN in an answer of the engine is never declared, and depends on nothing.
+        return places.setdefault(resource, -1)
+
+    def declared(resource: resources.Resource) -> Any:
+        places.setdefault(resource, next(count))
+        return urn_of(resource)
 
     def remembered(from_resource: resources.Resource, to_resource: resources.Resource) -> None:
+        nonlocal furthest
+        if place(to_resource) > place(from_resource):
+            furthest = max(furthest, place(to_resource))
         depended_on.add(to_resource)
         add(from_resource, to_resource)
 
     def reachable(from_resource: resources.Resource, to_resource: resources.Resource) -> bool:
+        if place(to_resource) > max(place(from_resource), furthest):
+            return False
         if to_resource not in depended_on:
             return from_resource is to_resource
         seen: set[resources.Resource] = set()
@@ -82,4 +101,5 @@ def _search_cycles_where_there_may_be_one() -> None:
                 ahead.extend(cycles._deps(found))
         return False
 
+    vars(registration).update(resource_output=declared)
     vars(cycles).update(_add_dep=remembered, _reachable=reachable)

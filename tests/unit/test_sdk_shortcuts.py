@@ -76,3 +76,45 @@ def test_the_engine_is_sent_the_same_and_calls_one_server() -> None:
     assert "sourcePosition" in plain
     assert servers > 1, "the SDK has learned it: stacks/hook_server.py can go"
     assert sent("shortcuts") == (plain, 1)
+
+
+DEPENDS = """
+import asyncio
+import random
+import sys
+from pulumi.runtime import resource, resource_cycle_breaker as cycles
+from stacks.sdk_shortcuts import take_shortcuts
+
+asyncio.set_event_loop(asyncio.new_event_loop())
+if sys.argv[1] == "shortcuts":
+    take_shortcuts()
+looks, deps = [], cycles._deps
+cycles._deps = lambda one: (looks.append(one), deps(one))[1]
+
+class Declared:
+    def __init__(self):
+        resource.resource_output(self)
+
+dice = random.Random(1)
+assert cycles.declare_dependency(Declared(), Declared())
+looks.clear()
+chain = [Declared() for _ in range(200)]
+for n in dice.sample(range(199), 199):
+    assert cycles.declare_dependency(chain[n + 1], chain[n])
+print(len(looks))
+assert not cycles.declare_dependency(chain[0], chain[-1])
+assert not cycles.declare_dependency(chain[5], chain[5])
+graphs = [[Declared() for _ in range(8)] for _ in range(100)]
+print([cycles.declare_dependency(*dice.choices(some, k=2)) for some in graphs for _ in range(30)])
+"""
+
+
+def test_a_chain_is_not_searched_and_the_same_cycles_are_found() -> None:
+    (_, plain), (looks, ours) = (
+        subprocess.check_output([sys.executable, "-c", DEPENDS, way], cwd=ROOT, text=True).splitlines()
+        for way in ("plain", "shortcuts")
+    )
+    assert "True" in plain
+    assert "False" in plain
+    assert ours == plain
+    assert int(looks) == 199, "one to note each dependency"
