@@ -84,8 +84,8 @@ def test_what_running_machines_would_not_survive_is_refused(azure: Pools, change
 
 
 def test_a_pool_stays_in_its_virtual_network(azure: Pools) -> None:
-    refused = azure.with_(azure=SECURE, elsewhere=True).run("preview", code=None)
-    azure.with_(elsewhere=False)
+    refused = azure.with_(azure=SECURE, elsewhere="azure").run("preview", code=None)
+    azure.with_(elsewhere="")
     assert refused.code != 0
     assert "AzureWorkerPool 'azure-workers' cannot move to another virtual network: machines" in refused.text
 
@@ -120,8 +120,8 @@ def test_two_private_pools_of_one_vpc_have_a_way_out_each(pools: Pools) -> None:
 
 
 def test_a_pool_stays_in_its_vpc(pools: Pools) -> None:
-    refused = pools.with_(elsewhere=True).run("preview", code=None)
-    pools.with_(elsewhere=False)
+    refused = pools.with_(elsewhere="aliyun").run("preview", code=None)
+    pools.with_(elsewhere="")
     assert refused.code != 0
     # Both pools would move, and the engine ends at the first that is refused.
     assert re.search("AliyunWorkerPool 'aliyun-(first|second)' cannot move to another VPC: machines", refused.text)

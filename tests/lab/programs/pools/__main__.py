@@ -11,7 +11,7 @@ import pulumi_azure_native as azure
 from hybrid_talos import AliyunWorkerPool, AzureWorkerPool
 
 config = pulumi.Config()
-network = "other-net" if config.get_bool("elsewhere") else "net"
+networks = {cloud: "other-net" if config.get("elsewhere") == cloud else "net" for cloud in ("azure", "aliyun")}
 # The lab puts its own address here.
 manager = pulumi.Config("hybrid-talos").require_object("settings")["azure"]["endpoints"]["resourceManager"]
 in_azure = azure.Provider("azure", subscription_id="00000000-0000-0000-0000-000000000000")
@@ -21,7 +21,7 @@ group = azure.resources.ResourceGroup(
     "workers", resource_group_name="workers", location="westeurope", opts=pulumi.ResourceOptions(provider=in_azure)
 )
 net = azure.network.VirtualNetwork(
-    network,
+    networks["azure"],
     resource_group_name=group.name,
     location="westeurope",
     address_space={"address_prefixes": ["10.2.0.0/16"]},
@@ -47,7 +47,7 @@ AzureWorkerPool(
     pulumi.ResourceOptions(providers=[in_azure]),
 )
 vpc = alicloud.vpc.Network(
-    network, vpc_name="workers", cidr_block="10.3.0.0/16", opts=pulumi.ResourceOptions(provider=in_aliyun)
+    networks["aliyun"], vpc_name="workers", cidr_block="10.3.0.0/16", opts=pulumi.ResourceOptions(provider=in_aliyun)
 )
 pools = config.get_object("aliyun")
 made: dict[str, AliyunWorkerPool] = {}
