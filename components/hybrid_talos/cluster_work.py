@@ -107,7 +107,7 @@ class Etcd:
     waiting: frozenset[str] = frozenset()
     """With nobody born: addresses of those that answer and have not started etcd."""
     silent: Mapping[str, str] = field(default_factory=dict)
-    """With nobody born: what was heard of those that do not answer, by address, so that it is not certain."""
+    """With no member met: what was heard of those that do not answer, by address, so that nothing is certain."""
 
     def unborn_but(self, address: str) -> str | None:
         """Return why it is not certain that the cluster was never started, whatever the one at ``address`` says."""
@@ -140,10 +140,10 @@ def look_at_etcd(cluster: Cluster) -> Etcd:
             else:
                 started.append(f"{machine.name}: {error}")
     if started:
-        return Etcd(problem="etcd has no quorum: " + "; ".join([*started, *silent.values()]))
+        return Etcd(problem="etcd has no quorum: " + "; ".join([*started, *silent.values()]), silent=silent)
     if waiting:
         return Etcd(born=False, waiting=frozenset(waiting), silent=silent)
-    return Etcd(problem="no control plane answers: " + "; ".join(silent.values()))
+    return Etcd(problem="no control plane answers: " + "; ".join(silent.values()), silent=silent)
 
 
 def has_no_etcd(cluster: Cluster, machine: Machine) -> bool:

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 
 from pulumi.dynamic import DiffResult
 
@@ -173,31 +174,54 @@ def take_down(cluster: Cluster, machine: Machine, *, control_plane: bool) -> Non
 
     Nobody tells here whether the others follow. So a control plane leaves etcd as long as there are others.
     """
+    cluster = replace(cluster, snapshot=attempt_of(cluster))
     answer = _settled_answer(cluster, machine)
+    if answer is None:
+        if control_plane and _others_vote(cluster, machine, alive=False):
+            _leave(cluster, machine, alive=False, drain_seconds=0, teardown=True)
+        # One that comes back is judged from the beginning: it may have joined etcd, or be another machine by now.
+        wait = partial(_wait_to_reset, cluster, machine, cluster.limits.boot, teardown=True)
+        answer = _answer(cluster, machine, wait)
     role = "controlplane" if control_plane else "worker"
     if answer and _is_another(cluster, Identity(machine.name, role), machine, teardown=True):
         return
-    if control_plane and not _others_vote(cluster, machine):
+
+    def leave_if_others_vote() -> bool:
+        if not _others_vote(cluster, machine, alive=True):
+            return True
+        return _leave(cluster, machine, alive=True, drain_seconds=0, teardown=True)
+
+    if not control_plane:
         wipe(cluster, machine, teardown=True)
+    elif _others_vote(cluster, machine, alive=answer):
+        _leave_and_wipe(cluster, machine, answer, 0, teardown=True)
+    else:
+        wipe(cluster, machine, leave=leave_if_others_vote, left=True, teardown=True)
         return
-    if control_plane:
-        _leave_and_wipe(replace(cluster, snapshot=attempt_of(cluster)), machine, answer, 0, teardown=True)
-    if answer is None or not control_plane:
-        wipe(cluster, machine, teardown=True)
     _forget(cluster, machine, teardown=True)
 
 
-def _others_vote(cluster: Cluster, machine: Machine) -> bool:
-    """Return whether etcd works and has voters beside a machine's own; without quorum there is nothing to keep."""
-    found: list[Etcd] = []
+def _others_vote(cluster: Cluster, machine: Machine, *, alive: bool) -> bool:
+    """Return whether etcd works and has voters beside a machine's own; without quorum there is nothing to keep.
+
+    Of a machine that is ``alive`` only the time counts in which it answers: while it is not reached from here, it may
+    vote with the others. WorkError when it stays silent.
+    """
+    others, heard, before = False, 0.0, cluster.clock()
 
     def look() -> str | None:
-        found.append(look_at_etcd(cluster))
-        return found[-1].problem or found[-1].unborn_but(machine.address)
+        nonlocal others, heard, before
+        etcd, now = look_at_etcd(cluster), cluster.clock()
+        passed, before = now - before, now
+        others = any(voter.address != machine.address and not voter.learner for voter in etcd.voters)
+        doubt = etcd.problem or etcd.unborn_but(machine.address)
+        if alive and machine.address in etcd.silent:
+            return doubt
+        heard += passed
+        return doubt if heard < cluster.limits.lost else None
 
-    with suppress(WorkError):
-        cluster.wait(f"removal of {machine.name}", cluster.limits.lost, look)
-    return any(voter.address != machine.address and not voter.learner for voter in found[-1].voters)
+    _wait_to_reset(cluster, machine, cluster.limits.lost + cluster.limits.boot, look, teardown=True)
+    return others
 
 
 def attempt_of(cluster: Cluster) -> Callable[[Machine], None] | None:
@@ -239,31 +263,34 @@ def _leave_and_wipe(
     cluster: Cluster, machine: Machine, answer: bool | None, drain_seconds: float, *, teardown: bool = False
 ) -> None:
     """Take a control plane out of etcd and wipe it, if it answers."""
+    leave = partial(_leave, cluster, machine, teardown=teardown)
     # Also of one in maintenance mode: who wiped it may have left its member behind.
-    left = [_leave(cluster, machine, alive=bool(answer), drain_seconds=drain_seconds, teardown=teardown)]
+    left = leave(alive=bool(answer), drain_seconds=drain_seconds)
     if not answer:
         return
-
-    def leave_again() -> bool:
-        # One that has just left does not join again before its next boot; later, nothing is certain.
-        return left.pop() if left else _leave(cluster, machine, alive=True, drain_seconds=0, teardown=teardown)
-
-    wipe(cluster, machine, leave=leave_again, teardown=teardown)
+    wipe(cluster, machine, leave=partial(leave, alive=True, drain_seconds=0), left=left, teardown=teardown)
     # It may have been added to etcd without having started there.
-    _leave(cluster, machine, alive=False, drain_seconds=0, teardown=teardown)
+    leave(alive=False, drain_seconds=0)
 
 
 def _settled_answer(cluster: Cluster, machine: Machine) -> bool | None:
     """Return whether a machine answers; one that does not is asked for a while, since it may be rebooting."""
+    try:
+        return _answer(cluster, machine, partial(cluster.wait, f"removal of {machine.name}", cluster.limits.lost))
+    except TimeIsUp:
+        return None
+
+
+def _answer(cluster: Cluster, machine: Machine, wait: Callable[[Callable[[], str | None]], None]) -> bool:
+    """Return whether a machine is one of the cluster or in maintenance mode, once ``wait`` has seen it answer."""
     found: list[bool | None] = []
 
     def look() -> str | None:
         found.append(answers(cluster, machine))
         return None if found[-1] is not None else f"it does not answer at {machine.endpoint}"
 
-    with suppress(WorkError):
-        cluster.wait(f"removal of {machine.name}", cluster.limits.lost, look)
-    return found[-1]
+    wait(look)
+    return bool(found[-1])
 
 
 def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: float, teardown: bool = False) -> bool:
@@ -376,25 +403,33 @@ def _keep_snapshot(cluster: Cluster, machine: Machine, etcd: Etcd) -> None:
 
 
 def wipe(
-    cluster: Cluster, machine: Machine, *, leave: Callable[[], bool] | None = None, teardown: bool = False
+    cluster: Cluster,
+    machine: Machine,
+    *,
+    leave: Callable[[], bool] | None = None,
+    left: bool | None = None,
+    teardown: bool = False,
 ) -> None:
     """Reset a machine into maintenance mode and wait until it has gone down for that; lost answers are asked anew.
 
     ``leave`` is called before each reset of a control plane, takes its member out of etcd and returns whether there was
     one. With none, the machine may join between that look and its reset, so it is asked to leave by itself on its way
     down; when it cannot, that ends with the machine running on, and it is looked at and reset once more.
+
+    ``left`` is what such a call has returned just now. It serves for the first reset, unless the machine is silent
+    before that: it may have booted and joined again then, or the others may have come back.
     """
     cluster.say(f"{machine.name}: resetting")
     accepted: float | None = None
     silent, graceful = 0, leave is not None
 
     def problem() -> str | None:
-        nonlocal accepted, silent, graceful
+        nonlocal accepted, silent, graceful, left
         answer = answers(cluster, machine)
         if answer is False:
             return None
         if answer is None:
-            silent += 1
+            silent, left = silent + 1, None
             # It may come back at an address that is not known here, so its silence must do.
             return None if accepted is not None and silent >= _SILENT else f"it does not answer at {machine.endpoint}"
         silent = 0
@@ -402,17 +437,24 @@ def wipe(
             if not graceful or cluster.clock() < accepted + cluster.limits.gate:
                 return "it still runs"
             graceful = False
-        left = leave is not None and leave()
+        out = leave() if leave is not None and left is None else left
+        left = None
         try:
-            cluster.talos.reset(machine, graceful=graceful and not left)
+            cluster.talos.reset(machine, graceful=graceful and not out)
         except TalosError as error:
             return str(error)
         accepted = cluster.clock()
         return "it still runs"
 
+    _wait_to_reset(cluster, machine, cluster.limits.boot, problem, teardown=teardown)
+
+
+def _wait_to_reset(
+    cluster: Cluster, machine: Machine, seconds: float, problem: Callable[[], str | None], *, teardown: bool
+) -> None:
     try:
-        cluster.wait(f"{machine.name} should be reset", cluster.limits.boot, problem)
-    except WorkError as error:
+        cluster.wait(f"{machine.name} should be reset", seconds, problem)
+    except TimeIsUp as error:
         step = "see that it runs and is reached, then run the command again"
         if teardown:
             step += _SCRAPPED

@@ -31,6 +31,11 @@ from hybrid_talos.talos_calls import (
 )
 from hybrid_talos.versions import check_pair, minor
 
+SHORT_OUTAGES = (5, 20, 60)
+"""Seconds, all below the time after which a silent machine counts as dead."""
+LONG_OUTAGES = (280, 310, 450, 610, 700, 920, 1300)
+"""Seconds, around that time and what the limits of waiting add up to."""
+
 
 class Killed(BaseException):
     """The program was killed here."""
@@ -119,6 +124,7 @@ class Faults:
     most_dead: int = 0
     outage: float = 0.0
     """Several machines are not reached for a while, and work on among themselves."""
+    outage_seconds: Sequence[float] = SHORT_OUTAGES
 
 
 @dataclass
@@ -229,6 +235,10 @@ class World:
 
     def reached(self, box: Box) -> bool:
         return self.running(box) and self.now >= self.cut_off.get(box.address, 0)
+
+    def may_be_cut_off(self) -> bool:
+        """Return whether another outage may begin: a long one is not cut short by it."""
+        return max(self.cut_off.values(), default=0) <= self.now + max(SHORT_OUTAGES)
 
     def box_of(self, entry: Entry) -> Box | None:
         return next((box for box in self.boxes.values() if box.member == entry.id), None)
@@ -391,8 +401,8 @@ class FakeTalos:
             raise Killed
         if dice < world.faults.kill + world.faults.refuse * (0.3 if change else 1):
             raise Unreachable(f"{machine.name}: code = Unavailable")
-        if world.faults.outage and world.rng.random() < world.faults.outage:
-            until = world.now + world.rng.choice([5, 20, 60])
+        if world.faults.outage and world.may_be_cut_off() and world.rng.random() < world.faults.outage:
+            until = world.now + world.rng.choice(world.faults.outage_seconds)
             world.cut_off = {address: until for address in world.boxes if world.rng.random() < 0.7}
         box = world.boxes[machine.address]
         if not world.reached(box):

@@ -2,7 +2,7 @@
 
 import os
 import random
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any
@@ -15,7 +15,7 @@ from hybrid_talos.talos_calls import Machine
 from hybrid_talos.versions import check_pair
 from hybrid_talos.work_provider import WorkError
 from life_engine import Refused, Settings, Stack
-from life_world import Box, Faults, Killed, World, cluster_in
+from life_world import LONG_OUTAGES, SHORT_OUTAGES, Box, Faults, Killed, World, cluster_in
 
 LIVES = int(os.environ.get("HYBRID_TALOS_LIVES", "300"))
 """How many; a change of the work on clusters should see more than the usual run has time for."""
@@ -142,7 +142,7 @@ def heal(world: World, known: set[str]) -> None:
 
     A dead machine that was removed is wiped before it comes back, as the warning of its removal asks.
     """
-    world.faults = Faults()
+    world.faults, world.cut_off = Faults(), {}
     for address, box in list(world.boxes.items()):
         if box.dead and address not in known:
             assert any(f"{box.name} at {address}" in line for line in world.warnings)
@@ -158,8 +158,10 @@ def heal(world: World, known: set[str]) -> None:
 class Life:
     """One cluster from birth on, with a seed of its own."""
 
-    def __init__(self, seed: int, *, protect: bool = True, outage: float = 0) -> None:
-        self.outage = outage
+    def __init__(
+        self, seed: int, *, protect: bool = True, outage: float = 0, outage_seconds: Sequence[float] = SHORT_OUTAGES
+    ) -> None:
+        self.outage, self.outage_seconds = outage, outage_seconds
         self.rng = random.Random(seed)
         self.world = World(self.rng)
         self.stack = Stack(self.world, self.rng)
@@ -191,6 +193,7 @@ class Life:
             die=self.rng.choice([0, 0, 0.001, 0.01]),
             most_dead=1,
             outage=self.outage,
+            outage_seconds=self.outage_seconds,
         )
 
     def attempt(self) -> str:
@@ -300,9 +303,17 @@ def test_a_life_with_outages_of_the_network(seed: int) -> None:
         life.live()
 
 
+@pytest.mark.parametrize("seed", range(LIVES // 10))
+def test_a_life_with_outages_so_long_that_machines_count_as_dead(seed: int) -> None:
+    life = Life(seed, outage=0.005, outage_seconds=LONG_OUTAGES)
+    with opened(life.world):
+        life.live()
+
+
+@pytest.mark.parametrize("seconds", [SHORT_OUTAGES, LONG_OUTAGES], ids=["short", "long"])
 @pytest.mark.parametrize("seed", range(LIVES // 2))
-def test_a_teardown_with_failures_kills_and_outages(seed: int) -> None:
-    life = Life(seed, protect=False, outage=0.05)
+def test_a_teardown_with_failures_kills_and_outages(seed: int, seconds: Sequence[float]) -> None:
+    life = Life(seed, protect=False, outage=0.05, outage_seconds=seconds)
     with opened(life.world):
         life.settle()
         for _ in range(10):
@@ -310,6 +321,6 @@ def test_a_teardown_with_failures_kills_and_outages(seed: int) -> None:
             with suppress(Killed, WorkError):
                 life.stack.destroy()
             life.world.advance(200)
-        life.world.faults = Faults()
+        life.world.faults, life.world.cut_off = Faults(), {}
         life.stack.destroy()
     assert not [box.name for box in life.world.boxes.values() if box.configured], life.world.story()

@@ -3,10 +3,11 @@
 import base64
 import random
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
+from itertools import count
 
 import pytest
 import trustme
@@ -15,7 +16,7 @@ from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.etcd_members import remove_control_plane
 from hybrid_talos.talos_calls import Machine, TalosError, Unreachable
 from hybrid_talos.work_provider import WorkError
-from life_world import Box, Entry, FakeNodes, FakeTalos, World, cluster_in
+from life_world import LONG_OUTAGES, Box, Entry, FakeNodes, FakeTalos, World, cluster_in
 
 LOOK = ("etcd_members", "services")
 """The calls by which a machine is asked about etcd."""
@@ -249,3 +250,95 @@ def test_one_that_only_seems_ill_stays_while_another_reboots(monkeypatch: pytest
     remove_control_plane(cluster, machine(3), 0)
     world.advance(300)
     assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+
+
+def cut_off(world: World, seconds: float) -> None:
+    world.cut_off = dict.fromkeys(world.boxes, world.now + seconds)
+
+
+@pytest.mark.parametrize("seconds", LONG_OUTAGES)
+def test_a_long_outage_wipes_no_voter_at_whichever_call_of_a_teardown_it_begins(seconds: float) -> None:
+    class CutOff(FakeTalos):
+        calls_left = 0
+
+        def _call(self, machine: Machine, change: bool = False) -> Box:
+            if self.calls_left == 0:
+                cut_off(self.world, seconds)
+            self.calls_left -= 1
+            return super()._call(machine, change)
+
+    for calls in count():
+        world, cluster = three_alone()
+        talos = CutOff(world)
+        talos.calls_left = calls
+        # The world itself raises when a voter is wiped.
+        with suppress(WorkError):
+            etcd_members.take_down(replace(cluster, talos=talos), machine(3), control_plane=True)
+        world.cut_off = {}
+        etcd_members.take_down(cluster, machine(3), control_plane=True)
+        assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+        assert not world.boxes["192.0.2.3"].configured
+        if talos.calls_left >= 0:
+            break
+    assert calls > 10
+
+
+def test_a_teardown_wipes_a_control_plane_that_has_had_no_quorum_for_long() -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.1"].dead = world.boxes["192.0.2.2"].dead = True
+    # Here a member is wiped on purpose: without quorum none can leave.
+    world.check = lambda: None  # type: ignore[method-assign]
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert not world.boxes["192.0.2.3"].configured
+    assert cluster.limits.lost < world.now < 2 * cluster.limits.lost
+
+
+def test_quorum_that_came_back_before_a_reset_got_through_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    others = [world.boxes["192.0.2.1"], world.boxes["192.0.2.2"]]
+    for box in others:
+        box.dead = True
+
+    def come_back() -> None:
+        cut_off(world, 120)
+        for box in others:
+            box.dead = False
+
+    refuse_once(monkeypatch, "reset", come_back)
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+    assert not world.boxes["192.0.2.3"].configured
+
+
+def test_one_that_left_and_joined_again_while_it_was_not_reached_leaves_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    leave = FakeTalos.leave_etcd
+
+    def leave_and_boot(talos: FakeTalos, asked: Machine) -> None:
+        monkeypatch.setattr(FakeTalos, "leave_etcd", leave)
+        leave(talos, asked)
+        talos.reboot(asked)
+        world.cut_off = {asked.address: world.now + 600}
+
+    monkeypatch.setattr(FakeTalos, "leave_etcd", leave_and_boot)
+    remove_control_plane(cluster, machine(3), 0)
+    assert sum("leave cp-3" in line for line in world.log) == 2
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+
+
+def test_one_that_joined_while_a_teardown_waited_for_it_leaves_first() -> None:
+    world, _, cluster = cluster_of_three(Watched, joins=False)
+    world.boxes["192.0.2.4"].join_at = 400
+    world.cut_off = {"192.0.2.4": 700}
+    etcd_members.take_down(cluster, machine(4), control_plane=True)
+    assert any("leave cp-4" in line for line in world.log)
+    assert not world.boxes["192.0.2.4"].configured
+
+
+@pytest.mark.parametrize("control_plane", [False, True], ids=["worker", "control plane"])
+def test_a_teardown_resets_no_other_machine_that_comes_back_at_the_address(control_plane: bool) -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.4"] = Box("192.0.2.4", name="another", role="worker", config="a", up_at=700)
+    etcd_members.take_down(cluster, machine(4), control_plane=control_plane)
+    assert world.boxes["192.0.2.4"].configured
+    assert "so it is not reset" in world.warnings[0]
