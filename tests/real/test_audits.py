@@ -1,4 +1,4 @@
-"""`make audit` and `make audit-npm` with the real tools and the real locks; the services of advisories are simulated.
+"""`make audit`, `make audit-npm` and `make sbom` with the real tools and locks; services of advisories are simulated.
 
 They answer as OSV (google.github.io/osv.dev, "POST /v1/query") and npm (docs.npmjs.com, npm-audit, "Bulk Advisory
 Endpoint") do. So this shows that an audit can fail, and nothing about the packages.
@@ -7,6 +7,7 @@ Endpoint") do. So this shows that an audit can fail, and nothing about the packa
 import gzip
 import json
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -85,3 +86,15 @@ def test_a_service_that_refuses_is_no_good_news(target: str, tmp_path: Path) -> 
     passed, _, asked = audit(target, tmp_path, status=405)
     assert asked
     assert not passed
+
+
+def test_the_sbom_has_every_locked_package_and_hash_and_no_path_of_this_machine() -> None:
+    file = ROOT / "dist" / "sbom.cdx.json"
+    file.unlink(missing_ok=True)
+    subprocess.run(["make", "sbom"], cwd=ROOT, capture_output=True, check=True)
+    text, lock = file.read_text(), (ROOT / "requirements.lock").read_text()
+    packages = json.loads(text)["components"]
+    assert {(one["name"], one["version"]) for one in packages} == set(re.findall(r"(?m)^([\w.-]+)==(\S+)", lock))
+    hashes = {each["content"] for one in packages for files in one["externalReferences"] for each in files["hashes"]}
+    assert hashes == set(re.findall(r"--hash=sha256:(\w+)", lock))
+    assert str(ROOT) not in text
