@@ -22,6 +22,7 @@ from .cluster_work import (
     TimeIsUp,
     another_going_down,
     answers,
+    has_no_etcd,
     healthy_member,
     held_up,
     look_at_etcd,
@@ -175,53 +176,76 @@ def take_down(cluster: Cluster, machine: Machine, *, control_plane: bool) -> Non
     Nobody tells here whether the others follow. So a control plane leaves etcd as long as there are others.
     """
     cluster = replace(cluster, snapshot=attempt_of(cluster))
-    answer = _settled_answer(cluster, machine)
+    answer, expelled = _settled_answer(cluster, machine), False
     if answer is None:
         if control_plane and _others_vote(cluster, machine, alive=False):
-            _leave(cluster, machine, alive=False, drain_seconds=0, teardown=True)
+            expelled = _leave(cluster, machine, alive=False, drain_seconds=0, teardown=True)
         # One that comes back is judged from the beginning: it may have joined etcd, or be another machine by now.
         wait = partial(_wait_to_reset, cluster, machine, cluster.limits.boot, teardown=True)
         answer = _answer(cluster, machine, wait)
     role = "controlplane" if control_plane else "worker"
     if answer and _is_another(cluster, Identity(machine.name, role), machine, teardown=True):
         return
+    goes_on = not control_plane or _others_vote(cluster, machine, alive=answer)
 
     def leave_if_others_vote() -> bool:
-        if not _others_vote(cluster, machine, alive=True):
-            return True
-        return _leave(cluster, machine, alive=True, drain_seconds=0, teardown=True)
+        nonlocal goes_on
+        goes_on = _others_vote(cluster, machine, alive=True)
+        return not goes_on or _leave(cluster, machine, alive=True, drain_seconds=0, teardown=True)
 
     if not control_plane:
         wipe(cluster, machine, teardown=True)
-    elif _others_vote(cluster, machine, alive=answer):
-        _leave_and_wipe(cluster, machine, answer, 0, teardown=True)
+    elif goes_on:
+        _leave_and_wipe(cluster, machine, answer, 0, expelled=expelled, teardown=True)
     else:
         wipe(cluster, machine, leave=leave_if_others_vote, left=True, teardown=True)
-        return
-    _forget(cluster, machine, teardown=True)
+    # Without others there is no Kubernetes any more that knows of it.
+    if goes_on:
+        _forget(cluster, machine, teardown=True)
 
 
 def _others_vote(cluster: Cluster, machine: Machine, *, alive: bool) -> bool:
     """Return whether etcd works and has voters beside a machine's own; without quorum there is nothing to keep.
 
-    Of a machine that is ``alive`` only the time counts in which it answers: while it is not reached from here, it may
-    vote with the others. WorkError when it stays silent.
+    A machine that is ``alive`` has to show that all the time until others would count as dead: while it is not reached
+    from here, it may vote with them. WorkError when it stays silent.
     """
-    others, heard, before = False, 0.0, cluster.clock()
+    others, since = False, None
 
     def look() -> str | None:
-        nonlocal others, heard, before
-        etcd, now = look_at_etcd(cluster), cluster.clock()
-        passed, before = now - before, now
+        nonlocal others, since
+        etcd = look_at_etcd(cluster)
         others = any(voter.address != machine.address and not voter.learner for voter in etcd.voters)
         doubt = etcd.problem or etcd.unborn_but(machine.address)
-        if alive and machine.address in etcd.silent:
+        if alive and not doubt and not etcd.born:
+            doubt = _about_to_start(cluster, machine)
+        if not doubt:
+            return None
+        if alive and (machine.address in etcd.silent or not _shows_no_etcd(cluster, machine)):
+            since = None
             return doubt
-        heard += passed
-        return doubt if heard < cluster.limits.lost else None
+        since = cluster.clock() if since is None else since
+        if cluster.clock() < since + cluster.limits.lost:
+            return doubt
+        cluster.warn(
+            f"{machine.name} cannot leave etcd: {doubt}. Should the others work on, look for it with `talosctl etcd "
+            "members` and take it out with `talosctl etcd remove-member`"
+        )
+        return None
 
     _wait_to_reset(cluster, machine, cluster.limits.lost + cluster.limits.boot, look, teardown=True)
     return others
+
+
+def _shows_no_etcd(cluster: Cluster, machine: Machine) -> bool:
+    """Return whether a machine answers now and its etcd does not: a look at all may take longer than an outage."""
+    alone = look_at_etcd(replace(cluster, members=[machine]))
+    return not alone.voters and not alone.silent
+
+
+def _about_to_start(cluster: Cluster, machine: Machine) -> str | None:
+    """Return why a cluster in which no etcd has started may have been born: after a power cut all begin like that."""
+    return None if has_no_etcd(cluster, machine) else f"{machine.name} may have data of etcd, which has not started yet"
 
 
 def attempt_of(cluster: Cluster) -> Callable[[Machine], None] | None:
@@ -250,7 +274,7 @@ def _is_another(cluster: Cluster, recorded: Identity, machine: Machine, *, teard
             return str(error)
         return None
 
-    cluster.wait(f"removal of {machine.name}", cluster.limits.lost, look)
+    _wait_to_reset(cluster, machine, cluster.limits.lost, look, teardown=teardown)
     if found[-1] == recorded:
         return False
     cluster.warn(f"{machine.address} is {found[-1]} now and not {recorded}, so it is not reset")
@@ -260,12 +284,18 @@ def _is_another(cluster: Cluster, recorded: Identity, machine: Machine, *, teard
 
 
 def _leave_and_wipe(
-    cluster: Cluster, machine: Machine, answer: bool | None, drain_seconds: float, *, teardown: bool = False
+    cluster: Cluster,
+    machine: Machine,
+    answer: bool | None,
+    drain_seconds: float,
+    *,
+    expelled: bool = False,
+    teardown: bool = False,
 ) -> None:
-    """Take a control plane out of etcd and wipe it, if it answers."""
+    """Take a control plane out of etcd and wipe it, if it answers; one that others have ``expelled`` cannot leave."""
     leave = partial(_leave, cluster, machine, teardown=teardown)
     # Also of one in maintenance mode: who wiped it may have left its member behind.
-    left = leave(alive=bool(answer), drain_seconds=drain_seconds)
+    left = leave(alive=bool(answer), drain_seconds=drain_seconds) or expelled
     if not answer:
         return
     wipe(cluster, machine, leave=partial(leave, alive=True, drain_seconds=0), left=left, teardown=teardown)
@@ -298,10 +328,15 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
 
     In a ``teardown`` no number of members is kept, but whoever is left has quorum.
     """
+    unborn_since: float | None = None
 
     def problem(etcd: Etcd) -> str | None:
+        nonlocal unborn_since
         if not etcd.born:
-            return etcd.unborn_but("" if alive else machine.address)
+            unborn_since = cluster.clock() if unborn_since is None else unborn_since
+            early = alive and cluster.clock() < unborn_since + cluster.limits.lost
+            doubt = etcd.unborn_but("" if alive else machine.address)
+            return doubt or (_about_to_start(cluster, machine) if early else None)
         own = life_plan.find(etcd.voters, machine.name, machine.address)
         wanted = 1 if teardown else len(cluster.members)
         reason = life_plan.removal_problem(etcd.voters, own, wanted) if own is not None else None
@@ -320,10 +355,9 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
     try:
         wait = None if teardown else Joins(cluster, _others_without_vote(cluster, machine)).wait
         etcd = wait_for_etcd(cluster, f"{machine.name} must not be removed now", cluster.limits.gate, problem, wait)
-    except WorkError as error:
+    except TimeIsUp as error:
         step = removal_by_hand(look_at_etcd(cluster), machine.address) if teardown else ""
-        if not step:
-            raise
+        step = step or "see that the control planes work and are reached"
         raise WorkError(f"{error}. Next: {step}, then run the command again") from None
     # What is recorded with a machine that goes may be old: others have come since, and are reached through it.
     cluster = replace(cluster, members=[*cluster.members, *strangers(cluster, etcd)])
@@ -420,6 +454,7 @@ def wipe(
     before that: it may have booted and joined again then, or the others may have come back.
     """
     cluster.say(f"{machine.name}: resetting")
+    recorded = Identity(machine.name, "worker" if leave is None else "controlplane")
     accepted: float | None = None
     silent, graceful = 0, leave is not None
 
@@ -440,13 +475,24 @@ def wipe(
         out = leave() if leave is not None and left is None else left
         left = None
         try:
+            if (found := cluster.talos.identity(machine)) != recorded:
+                raise WorkError(
+                    f"{machine.address} has become {found} while {recorded} was being removed, so it is not reset. "
+                    "Next: run the command again"
+                )
             cluster.talos.reset(machine, graceful=graceful and not out)
         except TalosError as error:
             return str(error)
         accepted = cluster.clock()
         return "it still runs"
 
-    _wait_to_reset(cluster, machine, cluster.limits.boot, problem, teardown=teardown)
+    def refused() -> str | None:
+        reason = problem()
+        return reason if accepted is None else None
+
+    # Its way down has a time of its own, however long it took until the reset was accepted.
+    for step in (refused, problem):
+        _wait_to_reset(cluster, machine, cluster.limits.boot, step, teardown=teardown)
 
 
 def _wait_to_reset(

@@ -147,6 +147,8 @@ class World:
     snapshots: int = 0
     cut_off: dict[str, float] = field(default_factory=dict)
     """Until when no call gets to a machine, by its address."""
+    timeout: float = 0
+    """Seconds until a call to a machine that is not reached is given up."""
     stopping: float = 90
     """Seconds that the pods of a machine take to end."""
 
@@ -406,6 +408,7 @@ class FakeTalos:
             world.cut_off = {address: until for address in world.boxes if world.rng.random() < 0.7}
         box = world.boxes[machine.address]
         if not world.reached(box):
+            world.advance(world.timeout, quiet=True)
             raise Unreachable(f"{machine.name}: code = Unavailable")
         if not box.configured:
             raise NotOfThisCluster(f"{machine.name}: x509: certificate signed by unknown authority")

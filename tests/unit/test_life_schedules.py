@@ -316,6 +316,8 @@ def test_a_teardown_with_failures_kills_and_outages(seed: int, seconds: Sequence
     life = Life(seed, protect=False, outage=0.05, outage_seconds=seconds)
     with opened(life.world):
         life.settle()
+        if seconds is LONG_OUTAGES and seed % 2:
+            life.world.timeout = 20
         for _ in range(10):
             life.world.faults = replace(life.trouble(), die=0)
             with suppress(Killed, WorkError):

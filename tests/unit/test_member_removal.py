@@ -2,6 +2,7 @@
 
 import base64
 import random
+import re
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import replace
@@ -14,7 +15,7 @@ import trustme
 from hybrid_talos import cluster_health, etcd_members, life_props
 from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.etcd_members import remove_control_plane
-from hybrid_talos.talos_calls import Machine, TalosError, Unreachable
+from hybrid_talos.talos_calls import EtcdMember, Identity, Machine, Service, TalosError, Unreachable
 from hybrid_talos.work_provider import WorkError
 from life_world import LONG_OUTAGES, Box, Entry, FakeNodes, FakeTalos, World, cluster_in
 
@@ -291,6 +292,74 @@ def test_a_teardown_wipes_a_control_plane_that_has_had_no_quorum_for_long() -> N
     etcd_members.take_down(cluster, machine(3), control_plane=True)
     assert not world.boxes["192.0.2.3"].configured
     assert cluster.limits.lost < world.now < 2 * cluster.limits.lost
+    (warning,) = world.warnings
+    assert re.match(r"cp-3 cannot leave etcd: .*cp-1.*cp-2.*`talosctl etcd remove-member`", warning)
+
+
+def test_a_reset_that_is_accepted_late_has_its_time_to_go_down(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.1"].dead = world.boxes["192.0.2.2"].dead = True
+    world.check = lambda: None  # type: ignore[method-assign]
+    refuse_once(monkeypatch, "reset", partial(cut_off, world, 700))
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert not world.boxes["192.0.2.3"].configured
+
+
+@pytest.mark.parametrize("seconds", range(20, 800, 20))
+def test_an_outage_that_ends_in_the_middle_of_a_slow_look_does_not_show_a_lost_quorum(seconds: float) -> None:
+    """The others are away for nearly the time after which they are dead, and come back while nobody is reached."""
+
+    class CutOff(FakeTalos):
+        def _call(self, machine: Machine, change: bool = False) -> Box:
+            if self.world.now >= 280 and not self.world.cut_off:
+                cut_off(self.world, seconds)
+                self.world.timeout = 20
+            return super()._call(machine, change)
+
+    world, cluster = three_alone()
+    world.boxes["192.0.2.1"].up_at = world.boxes["192.0.2.2"].up_at = 290
+    check = world.check
+    world.check = lambda: check() if world.quorate() else None  # type: ignore[method-assign]
+    etcd_members.take_down(replace(cluster, talos=CutOff(world)), machine(3), control_plane=True)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
+
+
+@pytest.mark.parametrize("teardown", [False, True], ids=["removal", "teardown"])
+def test_machines_that_have_just_booted_are_not_taken_for_a_cluster_that_was_never_started(teardown: bool) -> None:
+    class AfterPowerCut(FakeTalos):
+        def etcd_members(self, machine: Machine) -> Sequence[EtcdMember]:
+            if self.world.now < 100:
+                raise TalosError("connection to etcd refused")
+            return super().etcd_members(machine)
+
+        def services(self, machine: Machine) -> Sequence[Service]:
+            return [Service("etcd", "Waiting", "?")] if self.world.now < 100 else super().services(machine)
+
+    world, cluster = three_alone()
+    cluster = replace(cluster, talos=AfterPowerCut(world))
+    if teardown:
+        etcd_members.take_down(cluster, machine(3), control_plane=True)
+    else:
+        remove_control_plane(cluster, machine(3), 0)
+    assert [line.partition(" ")[2] for line in world.log] == ["leave cp-3", "reset cp-3"]
+
+
+def test_a_cluster_that_was_never_started_is_taken_down_at_once() -> None:
+    world, cluster = three_alone()
+    world.entries, world.bootstraps = [], 0
+    for box in world.boxes.values():
+        box.member = None
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert not world.boxes["192.0.2.3"].configured
+    assert world.now < cluster.limits.lost
+    assert not world.warnings
+
+
+def test_one_that_was_taken_out_and_comes_back_is_not_asked_to_leave() -> None:
+    world, cluster = three_alone()
+    world.boxes["192.0.2.3"].up_at = 700
+    etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert world.log[-1].endswith("reset cp-3")
 
 
 def test_quorum_that_came_back_before_a_reset_got_through_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -306,6 +375,7 @@ def test_quorum_that_came_back_before_a_reset_got_through_is_kept(monkeypatch: p
 
     refuse_once(monkeypatch, "reset", come_back)
     etcd_members.take_down(cluster, machine(3), control_plane=True)
+    assert "cp-3" not in world.nodes
     assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
     assert not world.boxes["192.0.2.3"].configured
 
@@ -342,3 +412,17 @@ def test_a_teardown_resets_no_other_machine_that_comes_back_at_the_address(contr
     etcd_members.take_down(cluster, machine(4), control_plane=control_plane)
     assert world.boxes["192.0.2.4"].configured
     assert "so it is not reset" in world.warnings[0]
+
+
+def test_a_machine_that_becomes_another_after_it_was_recognised_is_not_reset() -> None:
+    class Swapped(FakeTalos):
+        def identity(self, machine: Machine) -> Identity:
+            found = super().identity(machine)
+            vars(self.world.boxes[machine.address]).update(name="another", up_at=self.world.now + 600)
+            return found
+
+    world, cluster = three_alone()
+    world.boxes["192.0.2.4"].role = "worker"
+    with pytest.raises(WorkError, match=r"192.0.2.4 has become another \(worker\).* Next: run the command again$"):
+        etcd_members.remove_worker(replace(cluster, talos=Swapped(world)), machine(4), 0)
+    assert world.boxes["192.0.2.4"].configured
