@@ -167,7 +167,7 @@ def inputs(
 @app.command()
 def updates(
     seed: Seed = 1,
-    edits: Annotated[int, typer.Option(min=1, help="How many edits follow each other.")] = 10,
+    edits: Annotated[int, typer.Option(min=1, help="How many edits follow each other; there are 12 kinds.")] = 12,
 ) -> None:
     """Edit the settings at random, step by step: each edit touches what it is about, and no more."""
     _end(lambda: _updates(seed, edits))

@@ -2,7 +2,8 @@
 
 Each example is one of the good files of `tests/settings`, changed in one to three places: by what another file has
 there, by a value near the old one, by anything at all, by a key that does not exist, by leaving a key out. What the
-settings take is then planned: the whole program runs as in a preview, under Pulumi's mocks.
+settings take is then planned: the whole program runs as in a preview, under Pulumi's mocks. One example in five is
+valid by how it is made (`valid_settings`), and has to plan.
 """
 
 import functools
@@ -15,13 +16,13 @@ import traceback
 from collections.abc import Awaitable, Callable
 from copy import deepcopy
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 from unittest import mock
 
 import jsonschema
 import pulumi
 import yaml
-from hypothesis import HealthCheck, Phase, given, seed, settings
+from hypothesis import HealthCheck, Phase, assume, given, seed, settings
 from hypothesis import strategies as st
 from pulumi.runtime import set_all_config
 
@@ -30,9 +31,11 @@ from bench.program import KUBECONFIG, WORKER, Recorder, under_mocks
 from . import helpers
 from .helpers import GOOD, Document, change, places, read_good
 from .outcome import Outcome, not_survived
+from .valid_settings import vary
 
 PLANTED = "PLANTED-VALUE"
 _SAY_EVERY = 250
+_VALID_ONE_IN = 5
 _FILES = {path.stem: read_good(path) for path in GOOD}
 _WORDS = (
     "10.0.0.0/8",
@@ -73,9 +76,28 @@ for _document in _FILES.values():
         _ELSEWHERE.setdefault(_form(_place), []).append(_at(_document.settings, _place))
 
 
+class Example(NamedTuple):
+    """Settings to try, and where they come from."""
+
+    what: str
+    document: Document
+    valid: bool = False
+    """Whether they have to plan; others may."""
+
+
 @st.composite
-def examples(draw: st.DrawFn) -> tuple[str, list[tuple[str, Any]]]:
-    """Draw a good file's name and what is changed in it, by place."""
+def valid_examples(draw: st.DrawFn) -> Example:
+    """Draw a good file with other values that are allowed."""
+    name = draw(st.sampled_from(sorted(_FILES)))
+    document = deepcopy(_FILES[name])
+    vary(draw, document.settings)
+    assume(document != _FILES[name])
+    return Example(f"{name}.yaml with other values", document, valid=True)
+
+
+@st.composite
+def examples(draw: st.DrawFn) -> Example:
+    """Draw a good file that is changed in a few places."""
     name = draw(st.sampled_from(sorted(_FILES)))
     tree = deepcopy(_FILES[name].settings)
     changes = []
@@ -89,7 +111,8 @@ def examples(draw: st.DrawFn) -> tuple[str, list[tuple[str, Any]]]:
         value = draw(_values(place, _at(tree, place)))
         changes.append((place, value))
         _put(tree, place, value)
-    return name, changes
+    assume(tree != _FILES[name].settings)
+    return Example(f"{name}.yaml with {changes}", Document(_FILES[name].stack, tree))
 
 
 class Absent:
@@ -191,7 +214,7 @@ def _without_nulls(node: Any) -> Any:
     return [_without_nulls(value) for value in node] if isinstance(node, list) else node
 
 
-def look(document: Document) -> tuple[str, bool]:
+def look(document: Document, *, valid: bool = False) -> tuple[str, bool]:
     """Return what is wrong with how settings are taken or refused, or nothing; and whether they were taken."""
     try:
         message = plan(document)
@@ -199,6 +222,8 @@ def look(document: Document) -> tuple[str, bool]:
         return traceback.format_exc(limit=-4), False
     if PLANTED in message:
         return f"the refusal shows a value that may be a secret: {message}", False
+    if message and valid:
+        return f"valid settings are refused: {message}", False
     if not message and (wrong := refused_by_schema(document)):
         return f"the program takes what docs/settings.schema.json refuses: {wrong}", True
     return "", not message
@@ -208,52 +233,43 @@ def run(first: int, number: int) -> Outcome:
     """Run the sweep, and print what did not hold."""
     tried = planned = bad = 0
 
-    @seed(first)
-    @settings(
-        max_examples=number,
-        deadline=None,
-        database=None,
-        phases=[Phase.generate],
-        suppress_health_check=list(HealthCheck),
-    )
-    @given(example=examples())
-    def example_holds(example: tuple[str, list[tuple[str, Any]]]) -> None:
+    def holds(example: Example) -> None:
         nonlocal tried, planned, bad
-        name, changes = example
         tried += 1
-        document = deepcopy(_FILES[name])
-        for place, value in changes:
-            _put(document.settings, place, value)
-        problem, taken = look(document)
+        problem, taken = look(example.document, valid=example.valid)
         planned += taken and not problem
         if tried % _SAY_EVERY == 0:
             print(f"{tried} of {number + len(_FILES)}", flush=True)
         if problem:
             bad += 1
-            not_survived(f"{name}.yaml with {changes}\n{problem}", f"inputs --file {_kept(document)}")
+            not_survived(f"{example.what}\n{problem}", f"inputs --file {_kept(example)}")
 
-    # Or all could be refused, for a reason of another kind.
     for name, document in _FILES.items():
-        tried += 1
-        if message := plan(deepcopy(document)):
-            bad += 1
-            not_survived(f"{name}.yaml, which is good, is refused: {message}", f"inputs --file {_kept(document)}")
-        else:
-            planned += 1
-    example_holds()
+        holds(Example(f"{name}.yaml", deepcopy(document), valid=True))
+    valid = number // _VALID_ONE_IN
+    for drawn, count in ((valid_examples(), valid), (examples(), number - valid)):
+        if count:
+            so_many = settings(
+                max_examples=count,
+                deadline=None,
+                database=None,
+                phases=[Phase.generate],
+                suppress_health_check=list(HealthCheck),
+            )
+            seed(first)(so_many(given(drawn)(holds)))()
     print(f"{planned} of them were planned, {tried - planned - bad} refused")
     return Outcome("inputs", tried, tried - bad)
 
 
-def _kept(document: Document) -> str:
+def _kept(example: Example) -> str:
     """Write settings down; return where."""
     with tempfile.NamedTemporaryFile("w", prefix="hybrid-talos-input-", suffix=".yaml", delete=False) as file:
-        yaml.safe_dump({"stack": document.stack, "settings": document.settings}, file, sort_keys=False)
+        yaml.safe_dump({**example.document._asdict(), "valid": example.valid}, file, sort_keys=False)
     return file.name
 
 
 def again(path: Path) -> Outcome:
     """Try settings that were written down once more."""
-    problem, _ = look(read_good(path))
+    problem, _ = look(read_good(path), valid=yaml.safe_load(path.read_text()).get("valid", False))
     print(problem)
     return Outcome("inputs", 1, int(not problem))

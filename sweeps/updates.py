@@ -40,17 +40,30 @@ class Touched(NamedTuple):
 
 KEPT = ("VirtualMachineScaleSet", "ScalingGroup", "machine", "cluster")
 """What holds machines, and the machines themselves."""
+_RACK = ("control-plane-", "workers-")
+"""What the names of the resources of the rack's machines begin with."""
+_ENDS_IT = ("replace", "delete", "create-replacement", "delete-replaced")
+"""Steps of a plan after which a resource is not the one that it was, whatever its id."""
 
 POOLS = "pool-list"
 """Tells the cluster which pools there are."""
 
 _CLOUDS = ("azure", "aliyun")
+_NUMBERS = cycle(range(1, 49))
+"""Of pools, for names and ranges. In turn, since one that has just gone keeps both until the next `up`."""
 
 
 def _subnets(cloud: str, number: int) -> Settings:
     if cloud == "azure":
         return {"subnetCidr": f"10.2.{number}.0/24"}
     return {"zones": {"cn-hangzhou-h": f"10.3.{2 * number}.0/24", "cn-hangzhou-i": f"10.3.{2 * number + 1}.0/24"}}
+
+
+def _new_pool(settings: Settings, cloud: str) -> Settings:
+    """Return a name and ranges that no pool has."""
+    names = [pool["name"] for pool in settings[cloud]["pools"]]
+    number = next(n for n in _NUMBERS if f"p{n}" not in names)
+    return {"name": f"p{number}", **_subnets(cloud, number)}
 
 
 def _pool(source: random.Random, settings: Settings) -> tuple[str, Settings]:
@@ -62,46 +75,40 @@ def add(source: random.Random, settings: Settings) -> Touched:
     """A pool more, at any place in the list."""
     cloud = source.choice(_CLOUDS)
     pools = settings[cloud]["pools"]
-    number = next(n for n in range(1, 99) if f"p{n}" not in [pool["name"] for pool in pools])
-    pool = {**deepcopy(pools[0]), "name": f"p{number}", **_subnets(cloud, number)}
+    pool = deepcopy(pools[0]) | _new_pool(settings, cloud)
     pools.insert(source.randint(0, len(pools)), pool)
-    return Touched((f"{cloud}-p{number}", f"autoscaler-{cloud}", POOLS))
+    return Touched((f"{cloud}-{pool['name']}-", f"autoscaler-{cloud}", POOLS))
 
 
 def remove(source: random.Random, settings: Settings) -> Touched:
-    """A pool less, as long as another one stays."""
-    found = [cloud for cloud in _CLOUDS if len(settings[cloud]["pools"]) > 1]
-    if not found:
-        return add(source, settings)
-    cloud = source.choice(found)
+    """A pool less in a cloud that has several: a sequence begins with one to spare, and adds as often as it removes."""
+    cloud = source.choice([cloud for cloud in _CLOUDS if len(settings[cloud]["pools"]) > 1])
     pools = settings[cloud]["pools"]
     pool = pools.pop(source.randrange(len(pools)))
-    gone = f"{cloud}-{pool['name']}"
+    gone = f"{cloud}-{pool['name']}-"
     return Touched((gone, f"autoscaler-{cloud}", POOLS), (gone,))
 
 
 def rename(source: random.Random, settings: Settings) -> Touched:
     """Another name for a pool, which is another pool, with ranges of its own."""
     cloud, pool = _pool(source, settings)
-    old = pool["name"]
-    names = [each["name"] for each in settings[cloud]["pools"]]
-    number = next(n for n in range(1, 99) if f"p{n}" not in names)
-    pool |= {"name": f"p{number}", **_subnets(cloud, number)}
-    return Touched((f"{cloud}-{old}", f"{cloud}-p{number}", f"autoscaler-{cloud}", POOLS), (f"{cloud}-{old}",))
+    old = f"{cloud}-{pool['name']}-"
+    pool |= _new_pool(settings, cloud)
+    return Touched((old, f"{cloud}-{pool['name']}-", f"autoscaler-{cloud}", POOLS), (old,))
 
 
 def resize(source: random.Random, settings: Settings) -> Touched:
     """Other limits for the autoscaler."""
     cloud, pool = _pool(source, settings)
     pool["maxSize"] = pool["maxSize"] % 8 + 1
-    return Touched((f"{cloud}-{pool['name']}", f"autoscaler-{cloud}"))
+    return Touched((f"{cloud}-{pool['name']}-", f"autoscaler-{cloud}"))
 
 
 def relabel(source: random.Random, settings: Settings) -> Touched:
     """Another label on a pool's machines."""
     cloud, pool = _pool(source, settings)
     pool["labels"] = {**pool["labels"], "example.com/tier": f"t{source.randrange(9)}"}
-    return Touched((f"{cloud}-{pool['name']}",))
+    return Touched((f"{cloud}-{pool['name']}-",))
 
 
 def machines(source: random.Random, settings: Settings) -> Touched:
@@ -111,7 +118,7 @@ def machines(source: random.Random, settings: Settings) -> Touched:
         pool["vmSize"] = "Standard_D4s_v3" if pool["vmSize"] == "Standard_D2s_v3" else "Standard_D2s_v3"
     else:
         pool["instanceTypes"] = ["ecs.g7.xlarge"] if pool["instanceTypes"] == ["ecs.g7.large"] else ["ecs.g7.large"]
-    return Touched((f"{cloud}-{pool['name']}", f"autoscaler-{cloud}"))
+    return Touched((f"{cloud}-{pool['name']}-", f"autoscaler-{cloud}"))
 
 
 def zone(source: random.Random, settings: Settings) -> Touched:
@@ -125,18 +132,34 @@ def zone(source: random.Random, settings: Settings) -> Touched:
         third = int(cidr.split(".")[2]) + 1
         zones["cn-hangzhou-i"] = f"10.3.{third}.0/24"
     pool["zones"] = zones
-    return Touched((f"aliyun-{pool['name']}", "autoscaler-aliyun"))
+    return Touched((f"aliyun-{pool['name']}-", "autoscaler-aliyun"))
 
 
 def move(source: random.Random, settings: Settings) -> Touched:
-    """A zone more for a pool on Azure, and when it has all another kind of disk, whose scale set is made anew."""
+    """A pool on Alibaba Cloud leaves one zone for another, with another range there."""
+    pool = source.choice(settings["aliyun"]["pools"])
+    old, new = ("cn-hangzhou-h", "cn-hangzhou-j")[:: 1 if "cn-hangzhou-h" in pool["zones"] else -1]
+    third = int(pool["zones"].pop(old).split(".")[2]) ^ 128
+    pool["zones"][new] = f"10.3.{third}.0/24"
+    return Touched((f"aliyun-{pool['name']}-", "autoscaler-aliyun"))
+
+
+def spread(source: random.Random, settings: Settings) -> Touched:
+    """A zone more for a pool on Azure, which takes none away; when it has all, a new pool in its place."""
     pool = source.choice(settings["azure"]["pools"])
-    zones = pool.get("zones", [])
+    name, zones = f"azure-{pool['name']}-", pool.get("zones", [])
     if len(zones) < 3:
         pool["zones"] = [*zones, str(len(zones) + 1)]
-        return Touched((f"azure-{pool['name']}", "autoscaler-azure"))
+        return Touched((name, "autoscaler-azure"))
+    pool |= _new_pool(settings, "azure") | {"zones": ["1"]}
+    return Touched((name, f"azure-{pool['name']}-", "autoscaler-azure", POOLS), (name,))
+
+
+def disk(source: random.Random, settings: Settings) -> Touched:
+    """Another kind of disk for a pool on Azure, whose scale set is made anew for that (docs/azure-pools.md)."""
+    pool = source.choice(settings["azure"]["pools"])
     pool["osDiskType"] = "StandardSSD_LRS" if pool.get("osDiskType") == "Standard_LRS" else "Standard_LRS"
-    name = f"azure-{pool['name']}"
+    name = f"azure-{pool['name']}-"
     return Touched((name, "autoscaler-azure"), (name,))
 
 
@@ -144,7 +167,7 @@ def _machines_of(settings: Settings) -> tuple[str, ...]:
     """Return what the names of all that machines are made of begin with: the rack's, and those of pools to come."""
     azure = [f"azure-{pool['name']}-scale-set" for pool in settings["azure"]["pools"]]
     aliyun = [f"aliyun-{pool['name']}-machine" for pool in settings["aliyun"]["pools"]]
-    return ("control-plane-", "workers-", *azure, *aliyun)
+    return (*_RACK, *azure, *aliyun)
 
 
 def image(source: random.Random, settings: Settings) -> Touched:
@@ -166,11 +189,16 @@ def upgrade(source: random.Random, settings: Settings) -> Touched:
 
 Edit = Callable[[random.Random, Settings], Touched]
 EDITS: tuple[Edit, ...] = (
-    add, remove, rename, resize, relabel, machines, zone, move, image, upgrade,
+    add, remove, rename, resize, relabel, machines, zone, move, spread, disk, image, upgrade,
 )  # fmt: skip
 _AT_ONCE = 4
 """Edits before each `up`; a preview looks at each."""
 _QUIET = ("same", "refresh", "read")
+
+
+def _is_kept(token: str, name: str) -> bool:
+    """Return whether a resource holds machines, or is one of those that make a machine of the rack what it is."""
+    return token.rpartition(":")[2] in KEPT or name.startswith(_RACK)
 
 
 @dataclass
@@ -190,6 +218,7 @@ class Sequence:
         cluster = self.settings["cluster"]
         smaller(cluster)
         cluster["upgrade"] = {"snapshot": False, "drainMinutes": 1}
+        add(self.source, self.settings)
         self._write()
 
     @property
@@ -225,6 +254,10 @@ class Sequence:
             events = [event for event in world.events(last) if event.op in ("create", "update", "delete")]
         finally:
             world.close()
+        # One that is made anew under its name has the id of the old one.
+        for event in events:
+            if event.op == "delete" and _is_kept(event.kind, event.note) and not event.note.startswith(touched.gone):
+                raise Broken(f"{event.kind} ({event.note}) was replaced or deleted")
         strange = {
             f"{event.op} {event.kind} {event.note or event.id}"
             for event in events
@@ -237,11 +270,17 @@ class Sequence:
         """Return what a preview would do, by name; what it would not have done ``before`` has to belong to the edit."""
         steps = json.loads(self.bench.must("preview", "--json").out)["steps"]
         plan = {step["urn"].rpartition("::")[2]: step["op"] for step in steps if step["op"] not in _QUIET}
+        for step in steps:
+            *_, kind, name = step["urn"].split("::")
+            ends = step["op"] in _ENDS_IT and before.get(name) not in _ENDS_IT
+            if ends and _is_kept(kind, name) and not name.startswith(touched.gone):
+                raise Broken(f"planned: {step['op']} {name}")
         images = ("image-",) if touched.images else ()
         if strange := [
             f"{op} {name}"
             for name, op in sorted(plan.items() - before.items())
-            if not name.startswith((*touched.names, *images))
+            # A pool's component has the pool's name, and nothing behind it.
+            if not f"{name}-".startswith((*touched.names, *images))
         ]:
             raise Broken(f"also planned: {', '.join(strange)}")
         return plan

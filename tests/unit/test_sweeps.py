@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator
+from contextlib import closing
 from copy import deepcopy
 from pathlib import Path
 from random import Random
@@ -22,7 +23,7 @@ from lab.process_tree import kill_tree, tree
 from lab.world import LostAnswer, World
 from stacks import COMPOSITIONS
 from stacks.settings import load
-from sweeps import helpers, injection, inputs, interrupted, runs, secrets
+from sweeps import helpers, injection, inputs, interrupted, runs, secrets, updates
 from sweeps.__main__ import _end
 from sweeps.compositions import BY_OURS, configuration, kinds, kinds_met, steps
 from sweeps.faults import ACTIONS, INVOKES, NOBODY, OPERATIONS, WAYS, Ended, matching, rounds, run
@@ -122,8 +123,34 @@ def test_edits_say_whose_machines_may_go() -> None:
         touched = edit(Random(1), settings)
         assert settings != before, edit.__name__
         load("hybrid", deepcopy(settings))
-        gone = {f"azure-{pool['name']}" for pool in before["azure"]["pools"] if pool not in settings["azure"]["pools"]}
-        assert set(touched.gone) <= gone | {f"aliyun-{pool['name']}" for pool in before["aliyun"]["pools"]}
+        gone = {f"azure-{pool['name']}-" for pool in before["azure"]["pools"] if pool not in settings["azure"]["pools"]}
+        assert set(touched.gone) <= gone | {f"aliyun-{pool['name']}-" for pool in before["aliyun"]["pools"]}
+
+
+@pytest.mark.parametrize("seen_in", ["plan", "clouds"])
+@pytest.mark.parametrize(
+    ("token", "name"),
+    [
+        ("azure-native:compute:VirtualMachineScaleSet", "azure-workers-scale-set"),
+        ("talos:machine/configurationApply:ConfigurationApply", "control-plane-cp-1-config"),
+    ],
+)
+def test_what_is_made_anew_under_its_old_id_counts_as_replaced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, token: str, name: str, seen_in: str
+) -> None:
+    sequence = updates.Sequence(tmp_path, Random(1))
+
+    def must(verb: str, *_: str) -> helpers.Run:
+        if verb == "up" and seen_in == "clouds":
+            with closing(World(sequence.bench.lab.folder)) as world:
+                for op in ("delete", "create"):
+                    world.event(token.partition(":")[0], op, token, "the-same-id", name)
+        step = {"urn": f"urn:pulumi:dev::hybrid-talos::{token}::{name}", "op": "update"}
+        return helpers.Run(0, json.dumps({"steps": [step | {"op": "replace"} if seen_in == "plan" else step]}), "")
+
+    monkeypatch.setattr(sequence.bench, "must", must)
+    with pytest.raises(runs.Broken, match=f"replace {name}|{name}. was replaced"):
+        sequence.step([updates.upgrade])
 
 
 def test_a_late_answer_is_held_back_after_the_work(tmp_path: Path) -> None:
@@ -296,3 +323,13 @@ def test_settings_that_the_schema_refuses_must_not_plan(monkeypatch: pytest.Monk
     assert inputs.look(document) == ("", True)
     document.settings["cluster"]["noSuchKey"] = 1
     assert "noSuchKey" in inputs.look(document)[0]
+
+
+def test_a_program_that_refuses_all_but_the_good_files_does_not_survive(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    monkeypatch.setattr(inputs, "plan", lambda document: "" if document in inputs._FILES.values() else "too strict")
+    good = len(inputs._FILES)
+    assert inputs.run(1, 10) == Outcome("inputs", good + 10, good + 8)
+    assert inputs.again(Path(capsys.readouterr().out.split("--file ")[1].split()[0])) == Outcome("inputs", 1, 0)
