@@ -9,12 +9,13 @@ from typer.testing import CliRunner
 from bench.__main__ import app as bench
 from sweeps.__main__ import app as sweeps
 from sweeps.outcome import Outcome
+from sweeps.updates import EDITS
 
 
 @pytest.mark.parametrize(("words", "seed"), [("updates", 1), ("--seed 7 updates", 7), ("updates --seed 7", 7)])
 def test_a_seed_counts_wherever_it_stands(monkeypatch: pytest.MonkeyPatch, words: str, seed: int) -> None:
     monkeypatch.setattr("sweeps.__main__._updates", lambda seed, edits: Outcome(f"seed {seed}", edits, edits))
-    assert CliRunner().invoke(sweeps, words).output == f"seed {seed}: 10 tried, 10 survived\n"
+    assert CliRunner().invoke(sweeps, words).output == f"seed {seed}: {len(EDITS)} tried, {len(EDITS)} survived\n"
 
 
 @pytest.mark.parametrize(
