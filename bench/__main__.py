@@ -66,7 +66,7 @@ def components() -> list[Figure]:
 @app.command()
 def scale(
     pools: Annotated[str, typer.Option(help="Numbers of pools over both clouds, with commas.")] = "1,10,100,500",
-    rounds: Annotated[int, typer.Option(min=1, help="How often each is previewed.")] = 5,
+    rounds: Annotated[int, typer.Option(min=1, help="How often all is measured.")] = 3,
 ) -> list[Figure]:
     """Measure how previews of the real engine grow with pools and machines, in the lab."""
     from . import scale as measured

@@ -2,19 +2,22 @@
 
 Each program runs as `pulumi preview` on an empty stack. The processor time and memory of every process under it are
 read while it runs, so that the program's own share, the engine's and that of the lab's simulated clouds stand apart.
-Processor time still varies with what else the machine does, and a slope, which is a difference, varies far more.
+Processor time still varies with what else the machine does, and a slope, which is a difference, varies far more. So
+the sizes of a slope run at the same time, the small ones again and again: a slow minute meets all of them alike.
 """
 
 import json
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from statistics import median
+from statistics import fmean, median, median_high
 from typing import Any, NamedTuple
 
 import psutil
@@ -34,6 +37,8 @@ MACHINES = ((3, 200), (9, 2), (9, 100), (9, 200))
 AIM_GROWTH = 1.20
 """The program may take this much more time for a pool or a worker among many than for one among few."""
 _LOOK_EVERY = 0.05
+_WORKERS_TIMES = 3
+"""Previews of the most workers in a round: one is too short for the smaller stacks to run often beside it."""
 
 
 class Size(NamedTuple):
@@ -166,29 +171,57 @@ def preview(config: dict[str, Any], folder: Path) -> Preview:
     return Preview(wall, plan.stat().st_size, len(json.loads(plan.read_text())["steps"]), used)
 
 
-def measure(console: Console, sizes: Sequence[Size], rounds: int) -> dict[Size, list[Preview]]:
-    """Preview all sizes in turn, round after round, so that a busy minute of the machine does not meet one alone."""
+def once(size: Size) -> Preview:
+    """Preview a stack of a size."""
+    with tempfile.TemporaryDirectory(prefix="bench-scale-") as folder:
+        return preview(settings(*size), Path(folder))
 
-    def once(size: Size, status: str) -> Preview:
-        with tempfile.TemporaryDirectory(prefix="bench-scale-") as folder, console.status(status):
-            return preview(settings(*size), Path(folder))
 
-    once(Size(1, 3, 0), "compiling what previews import")
-    found: dict[Size, list[Preview]] = {size: [] for size in sizes}
+def side_by_side(sizes: Sequence[Size], times: int) -> dict[Size, Preview]:
+    """Preview the last size so many ``times``, and the others over and over meanwhile; return the mean of each."""
+    *others, largest = sizes
+    over = threading.Event()
+
+    def meanwhile(size: Size) -> list[Preview]:
+        found = [once(size)]
+        while not over.is_set():
+            one = once(size)
+            # One that ends later had the machine to itself.
+            if not over.is_set():
+                found.append(one)
+        return found
+
+    with ThreadPoolExecutor(len(sizes)) as pool:
+        running = {size: pool.submit(meanwhile, size) for size in others}
+        try:
+            longest = [once(largest) for _ in range(times)]
+        finally:
+            over.set()
+    found = {size: future.result() for size, future in running.items()} | {largest: longest}
+    return {size: typical(previews, fmean) for size, previews in found.items()}
+
+
+def measure(console: Console, series: Mapping[tuple[Size, ...], int], rounds: int) -> dict[Size, list[Preview]]:
+    """Preview each of the ``series`` `side_by_side`, so many times, round after round."""
+    with console.status("compiling what previews import"):
+        once(Size(1, 3, 0))
+    found: dict[Size, list[Preview]] = defaultdict(list)
     for count in range(1, rounds + 1):
-        for size, previews in found.items():
-            previews.append(once(size, f"round {count} of {rounds}: {size}"))
+        for sizes, times in series.items():
+            with console.status(f"round {count} of {rounds}: {'; '.join(map(str, sizes))}"):
+                for size, one in side_by_side(sizes, times).items():
+                    found[size].append(one)
         console.print(f"round {count} of {rounds} is measured")
     return found
 
 
-def typical(previews: Sequence[Preview]) -> Preview:
-    """Return the median of each thing that the rounds of one preview took."""
+def typical(previews: Sequence[Preview], middle: Callable[[list[float]], float] = median) -> Preview:
+    """Return the ``middle`` of each thing that several previews of one size took."""
     used = {}
     for kind in previews[0].used:
         each = [one.used.get(kind, Used()) for one in previews]
-        used[kind] = Used(median(one.seconds for one in each), median(one.peak for one in each))
-    return replace(previews[0], wall=median(one.wall for one in previews), used=used)
+        used[kind] = Used(middle([one.seconds for one in each]), middle([one.peak for one in each]))
+    return replace(previews[0], wall=middle([one.wall for one in previews]), used=used)
 
 
 def table_of(previews: Mapping[Size, Preview]) -> Table:
@@ -215,13 +248,20 @@ def run(
 ) -> list[Figure]:
     """Measure, print a table, and return what one more pool or worker adds among many against among few."""
     of_pools, of_machines = [Size(each, 3, 2) for each in pools], [Size(2, *each) for each in machines]
-    found = measure(console, [*of_pools, *of_machines], rounds)
-    medians = {size: typical(previews) for size, previews in found.items()}
-    console.print(table_of(medians))
     most = max((size.control_planes for size in of_machines), default=0)
+    of_workers = [size for size in of_machines if size.control_planes == most]
+    # A slope takes the three largest.
+    by_pools, by_workers = (tuple(sorted(sizes)[-3:]) if len(sizes) >= 3 else () for sizes in (of_pools, of_workers))
+    series: dict[tuple[Size, ...], int] = {
+        (size,): 1 for size in (*of_pools, *of_machines) if size not in (*by_pools, *by_workers)
+    }
+    series |= {sizes: times for sizes, times in ((by_pools, 1), (by_workers, _WORKERS_TIMES)) if sizes}
+    found = measure(console, series, rounds)
+    medians = {size: typical(found[size]) for size in (*of_pools, *of_machines)}
+    console.print(table_of(medians))
     figures = [
-        *slopes("pool", {size.pools: found[size] for size in of_pools}),
-        *slopes("static worker", {size.workers: found[size] for size in of_machines if size.control_planes == most}),
+        *slopes("pool", {size.pools: found[size] for size in by_pools}),
+        *slopes("static worker", {size.workers: found[size] for size in by_workers}),
     ]
     for figure in figures:
         console.print(
@@ -244,19 +284,22 @@ def share(size: Size, one: Preview) -> Figure:
 
 
 def slopes(thing: str, previews: Mapping[int, Sequence[Preview]]) -> list[Figure]:
-    """Return what one more of a thing costs among many against among few, of rounds by how many they have."""
-    if len(previews) < 3:
+    """Return what one more of a thing costs among many against among few, of rounds by how many they have.
+
+    Only what ran in one round is compared; the round with the median of those ratios is the one that counts.
+    """
+    if not previews:
         return []
-    few, some, many = counts = sorted(previews)[-3:]
+    few, some, many = counts = sorted(previews)
     figures = []
     for what, unit, size_of in _GROWING:
-        cost = growth({each: size_of(typical(previews[each])) for each in counts})
-        alone = [growth({each: size_of(previews[each][n]) for each in counts}) for n in range(len(previews[few]))]
-        ratios = [one.ratio for one in alone if one.ratio is not None]
-        if cost.ratio is not None:
-            took = f"{cost.many:.3g} {unit}, {cost.few:.3g} {unit}"
+        rounds = [growth({each: size_of(previews[each][n]) for each in counts}) for n in range(len(previews[few]))]
+        costs = {one.ratio: one for one in rounds if one.ratio is not None}
+        if ratios := [one.ratio for one in rounds if one.ratio is not None]:
+            ratio = median_high(ratios)
+            took = f"{costs[ratio].many:.3g} {unit}, {costs[ratio].few:.3g} {unit}"
             if len(ratios) > 1:
                 took += f"; single rounds {min(ratios):.2f} to {max(ratios):.2f}"
             name = f"{what}: one more {thing}, {some} to {many}"
-            figures.append(Figure(name, f"{few} to {some}", cost.ratio, AIM_GROWTH, took))
+            figures.append(Figure(name, f"{few} to {some}", ratio, AIM_GROWTH, took))
     return figures

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -113,3 +114,29 @@ def test_a_round_that_was_disturbed_decides_no_slope_and_is_shown() -> None:
     program = scale.slopes("pool", {10: rounds(1, 1, 1), 20: rounds(2, 2, 2), 30: rounds(5, 3, 3)})[0]
     assert program.ratio == pytest.approx(1)
     assert program.took.endswith("single rounds 1.00 to 3.00")
+
+
+def test_small_stacks_are_previewed_over_and_over_while_the_largest_is(monkeypatch: pytest.MonkeyPatch) -> None:
+    small, large = scale.Size(1, 3, 2), scale.Size(9, 3, 2)
+    seconds, third = [1.0, 3.0], threading.Event()
+
+    def once(size: scale.Size) -> scale.Preview:
+        if size == large:
+            assert third.wait(60)
+        elif not seconds:
+            third.set()
+        return scale.Preview(1, 1, 1, {"program": scale.Used(seconds.pop() if seconds else 2, 1)})
+
+    monkeypatch.setattr(scale, "once", once)
+    assert scale.side_by_side((small, large), 1)[small].used["program"].seconds == 2
+
+
+def test_a_preview_that_fails_ends_those_beside_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    def once(size: scale.Size) -> scale.Preview:
+        if size.pools == 9:
+            raise SystemExit("bench: it failed")
+        return scale.Preview(1, 1, 1)
+
+    monkeypatch.setattr(scale, "once", once)
+    with pytest.raises(SystemExit, match="it failed"):
+        scale.side_by_side((scale.Size(1, 3, 2), scale.Size(9, 3, 2)), 1)
