@@ -139,8 +139,8 @@ lock: venv
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --require-hashes -r requirements.lock
 	@# pyrage says its licence in a file alone, which pip-licenses does not read.
 	{ printf '# Licences of the Python packages\n\n'; \
-	  printf 'What `requirements.lock` installs, tools of development too; made by `make lock`.\n\n'; \
-	  $(BIN)/pip-licenses --format markdown --from mixed --no-version --ignore-packages pulumi-hybrid-talos \
+	  printf 'What `requirements.lock` installs on Linux, tools of development too; made by `make lock`.\n\n'; \
+	  $(BIN)/pip-licenses --format markdown --from mixed --no-version --with-system --ignore-packages pulumi-hybrid-talos \
 		| sed '/^| pyrage /s/UNKNOWN/MIT    /'; } > docs/licences.md
 
 # Without --strict a package that could not be looked up counts as one without a vulnerability.
@@ -157,7 +157,10 @@ audit-npm:
 
 sbom: venv
 	@mkdir -p dist
-	$(BIN)/cyclonedx-py requirements --pyproject pyproject.toml --output-reproducible --output-file dist/sbom.cdx.json requirements.lock
+	@# It warns that a lock does not say who needs whom.
+	PYTHONWARNINGS=ignore::UserWarning $(BIN)/cyclonedx-py requirements --pyproject pyproject.toml --output-reproducible \
+		--output-file dist/sbom.cdx.json requirements.lock
+	@echo "written: dist/sbom.cdx.json"
 
 clean-lab:
 	rm -rf .lab

@@ -89,7 +89,7 @@ def test_every_licence_lets_programs_import_the_package() -> None:
     licences = {canonicalize_name(name): licence for name, licence in rows if name != "Name"}
     # Packages of other systems are in the lock and not in this list.
     assert licences.keys() <= locked().keys(), "run `make lock`"
-    assert {"pulumi", "pydantic", "cryptography"} <= licences.keys()
+    assert {name for name, one in locked().items() if one.marker is None} <= licences.keys(), "run `make lock`"
     unknown = {
         name: licence
         for name, licence in licences.items()
