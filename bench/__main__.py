@@ -1,4 +1,7 @@
-"""The benchmarks: `python -m bench`. Everything is a ratio of two things measured in turn in this one run."""
+"""The benchmarks: `python -m bench`. Everything is a ratio of two things measured in this one run.
+
+Without a command all of them run, and write docs/figures.md and its picture.
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from enum import StrEnum

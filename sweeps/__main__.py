@@ -1,4 +1,7 @@
-"""The sweeps: `python -m sweeps`. Each tries many ways to go wrong, and ends with how many were survived."""
+"""The sweeps: `python -m sweeps`. Each tries many ways to go wrong, and ends with how many were survived.
+
+Without a command a sample of each is tried, as in `make sweeps`.
+"""
 
 import os
 import subprocess

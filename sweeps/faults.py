@@ -130,6 +130,7 @@ class Life:
 
     def play(self) -> None:
         """Go through the life; Broken says what did not hold."""
+        print(f"bringing up {', '.join(self.benches)}: a few minutes", flush=True)
         before = {}
         secrets = [helpers.AZURE_MARKER, helpers.ALIYUN_MARKER]
         for stack, bench in self.benches.items():
