@@ -22,13 +22,12 @@ _TAINTS = st.lists(
 )
 _MINUTES = st.integers(5, 60)
 _TAGS = st.dictionaries(_NAME.map("team-{}".format), _VALUE, max_size=3)
+_ROLLING = st.fixed_dictionaries(
+    {}, optional={"onUp": st.booleans(), "maxSurge": st.integers(1, 3), "drainMinutes": _MINUTES}
+)
 _POOL = {
     "labels": _LABELS,
     "spot": st.fixed_dictionaries({}, optional={"maxPrice": st.integers(1, 500).map(lambda cents: cents / 100)}),
-    "rolling": st.fixed_dictionaries(
-        {},
-        optional={"onUp": st.booleans(), "maxSurge": st.integers(1, 3), "drainMinutes": _MINUTES},
-    ),
     "talosApiAllowedCidrs": st.lists(st.integers(0, 255).map("198.51.100.{}/32".format), max_size=3, unique=True),
 }
 _OF_CLOUD: dict[str, dict[str, st.SearchStrategy[Any]]] = {
@@ -82,3 +81,4 @@ def vary(draw: st.DrawFn, settings: dict[str, Any]) -> None:
             pool["minSize"] = draw(st.integers(min(pool.get("minSize", 0), 1), 5))
             # A roll and a sample workload need room above that.
             pool["maxSize"] = draw(st.integers(pool["minSize"] + 5, 16))
+            some(pool, {"rolling": _ROLLING})
