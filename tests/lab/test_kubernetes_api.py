@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -15,6 +16,7 @@ from hybrid_talos import kubernetes_api
 from hybrid_talos.rotation import KUBERNETES, authority_certificate
 from hybrid_talos.work_provider import WorkError
 
+from lab.kubernetes import kilo_agent
 from lab.kubernetes.api_server import STARTING, ApiServer
 from lab.provider import Call
 from lab.talos import invokes, machines, package, pki
@@ -164,8 +166,12 @@ def test_the_administrator_sees_checks_and_version(world: World, tmp_path: Path)
         assert cluster.get(server, "/api/v1/secrets", tmp_path)[0] == 404
 
 
-def test_the_nodes_are_listed_with_what_kilo_wrote_on_them(world: World, tmp_path: Path) -> None:
+def test_the_nodes_are_listed_with_what_kilo_wrote_on_them(
+    world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     cluster = Cluster(world).bootstrap()
+    clock = SimpleNamespace(time=lambda: 1000.9)
+    monkeypatch.setattr(kilo_agent, "time", clock)
 
     def annotations(server: ApiServer) -> dict[str, str]:
         (node,) = json.loads(cluster.get(server, "/api/v1/nodes", tmp_path)[1])["items"]
@@ -178,7 +184,9 @@ def test_the_nodes_are_listed_with_what_kilo_wrote_on_them(world: World, tmp_pat
         world.put("kubernetes", "apps/v1/DaemonSet", f"{key}/mesh-kilo/kilo", kilo)
         described = annotations(server)
         assert described["kilo.squat.ai/endpoint"].endswith(":51820")
-        assert annotations(server) == described
+        assert described["kilo.squat.ai/last-seen"] == "1000"
+        clock.time = lambda: 1030.0
+        assert annotations(server) == {**described, "kilo.squat.ai/last-seen": "1030"}
 
 
 def test_credentials_of_another_cluster_are_refused(world: World, tmp_path: Path) -> None:
