@@ -449,6 +449,7 @@ def wipe(
     ``leave`` is called before each reset of a control plane, takes its member out of etcd and returns whether there was
     one. With none, the machine may join between that look and its reset, so it is asked to leave by itself on its way
     down; when it cannot, that ends with the machine running on, and it is looked at and reset once more.
+    So after such a reset only a silence as long as that of a dead machine does, and is warned of.
 
     ``left`` is what such a call has returned just now. It serves for the first reset, unless the machine is silent
     before that: it may have booted and joined again then, or the others may have come back.
@@ -457,17 +458,30 @@ def wipe(
     recorded = Identity(machine.name, "worker" if leave is None else "controlplane")
     accepted: float | None = None
     silent, graceful = 0, leave is not None
+    may_fail, heard = False, cluster.clock()
+
+    def gone_down() -> bool:
+        # It may come back at an address that is not known here, so its silence must do.
+        if accepted is None or silent < _SILENT:
+            return False
+        if may_fail:
+            if cluster.clock() < heard + cluster.limits.lost:
+                return False
+            cluster.warn(
+                f"{machine.name} was told to leave etcd and reset itself, and has not answered at {machine.address} "
+                "since. That may have failed: see that it is in maintenance mode, or wipe its disks"
+            )
+        return True
 
     def problem() -> str | None:
-        nonlocal accepted, silent, graceful, left
+        nonlocal accepted, silent, graceful, left, may_fail, heard
         answer = answers(cluster, machine)
         if answer is False:
             return None
         if answer is None:
             silent, left = silent + 1, None
-            # It may come back at an address that is not known here, so its silence must do.
-            return None if accepted is not None and silent >= _SILENT else f"it does not answer at {machine.endpoint}"
-        silent = 0
+            return None if gone_down() else f"it does not answer at {machine.endpoint}"
+        silent, heard = 0, cluster.clock()
         if accepted is not None:
             if not graceful or cluster.clock() < accepted + cluster.limits.gate:
                 return "it still runs"
@@ -483,16 +497,18 @@ def wipe(
             cluster.talos.reset(machine, graceful=graceful and not out)
         except TalosError as error:
             return str(error)
-        accepted = cluster.clock()
+        accepted = heard = cluster.clock()
+        may_fail = graceful and not out
         return "it still runs"
 
     def refused() -> str | None:
         reason = problem()
         return reason if accepted is None else None
 
+    _wait_to_reset(cluster, machine, cluster.limits.boot, refused, teardown=teardown)
     # Its way down has a time of its own, however long it took until the reset was accepted.
-    for step in (refused, problem):
-        _wait_to_reset(cluster, machine, cluster.limits.boot, step, teardown=teardown)
+    seconds = cluster.limits.boot + (cluster.limits.lost if may_fail else 0)
+    _wait_to_reset(cluster, machine, seconds, problem, teardown=teardown)
 
 
 def _wait_to_reset(

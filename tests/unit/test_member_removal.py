@@ -81,6 +81,39 @@ def test_one_that_cannot_leave_on_its_way_down_is_taken_out_and_reset_again() ->
     assert not world.boxes["192.0.2.4"].configured
 
 
+def silent_after_its_reset(seconds: float) -> type[Watched]:
+    class Silent(Watched):
+        def reset(self, machine: Machine, *, graceful: bool) -> None:
+            super().reset(machine, graceful=graceful)
+            if graceful:
+                self.world.cut_off = {machine.address: self.world.now + seconds}
+
+    return Silent
+
+
+@pytest.mark.parametrize("seconds", [40, 280])
+@pytest.mark.parametrize(
+    "remove", [partial(remove_control_plane, drain_seconds=0), partial(etcd_members.take_down, control_plane=True)]
+)
+def test_a_silence_after_a_reset_that_may_fail_is_no_sign_that_it_worked(
+    remove: Callable[[Cluster, Machine], None], seconds: float
+) -> None:
+    world, talos, cluster = cluster_of_three(silent_after_its_reset(seconds), joins=True, broken=True)
+    remove(cluster, machine(4))
+    assert talos.graceful == [True, False]
+    assert not world.boxes["192.0.2.4"].configured
+    assert not world.warnings
+
+
+@pytest.mark.parametrize("broken", [False, True])
+def test_one_that_is_not_heard_of_after_a_reset_that_may_fail_is_warned_of(broken: bool) -> None:
+    world, _, cluster = cluster_of_three(silent_after_its_reset(float("inf")), joins=True, broken=broken)
+    remove_control_plane(cluster, machine(4), 0)
+    assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2", "cp-3"]
+    (warning,) = world.warnings
+    assert "cp-4 was told to leave etcd and reset itself" in warning
+
+
 @pytest.mark.parametrize("number", [1, 4])
 def test_one_that_has_left_is_just_reset(number: int) -> None:
     world, talos, cluster = cluster_of_three(Watched, joins=False)
