@@ -294,10 +294,10 @@ def slopes(thing: str, previews: Mapping[int, Sequence[Preview]]) -> list[Figure
     figures = []
     for what, unit, size_of in _GROWING:
         rounds = [growth({each: size_of(previews[each][n]) for each in counts}) for n in range(len(previews[few]))]
-        costs = {one.ratio: one for one in rounds if one.ratio is not None}
         if ratios := [one.ratio for one in rounds if one.ratio is not None]:
             ratio = median_high(ratios)
-            took = f"{costs[ratio].many:.3g} {unit}, {costs[ratio].few:.3g} {unit}"
+            cost = next(one for one in rounds if one.ratio == ratio)
+            took = f"{cost.many:.3g} {unit}, {cost.few:.3g} {unit}"
             if len(ratios) > 1:
                 took += f"; single rounds {min(ratios):.2f} to {max(ratios):.2f}"
             name = f"{what}: one more {thing}, {some} to {many}"
