@@ -4,6 +4,7 @@ import asyncio
 import os
 from collections.abc import Iterator
 
+import preloaded
 import pytest
 
 # An output that ends up in a name or a text without having been awaited fails instead of warning.
@@ -26,3 +27,10 @@ def an_event_loop_for_the_next() -> Iterator[None]:
     """Leave an event loop to the tests that follow, and to their shared fixtures: `asyncio.run` leaves none."""
     yield
     _have_an_event_loop()
+
+
+@pytest.fixture(scope="session", autouse=True)
+def preloaded_libraries() -> Iterator[None]:
+    """Spare the engine's Python processes the import of the SDKs; nothing is started before one is run."""
+    with preloaded.serving():
+        yield

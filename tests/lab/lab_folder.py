@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+import preloaded
 import yaml
 from ran import Run, checked
 
@@ -37,6 +38,7 @@ class Lab:
         """Run ``python -m lab`` and check how it ended; ``code=None`` takes any end."""
         command, environment = self.command(*words), {**self.environment, **env}
         if self.python == sys.executable:
+            environment = {**environment, **preloaded.environment(words[0]), **self.env, **env}
             return checked(warm.call(command, environment, _PATIENCE), words, code)
         done = subprocess.run(
             [self.python, "-m", "lab", *command],

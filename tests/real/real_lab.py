@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import preloaded
 from kubernetes_cluster import Cluster
 from ran import Run, checked
 
@@ -40,7 +41,7 @@ class RealLab:
         done = subprocess.run(
             [str(self.session.tools.pulumi.path), *words, "--non-interactive"],
             cwd=self.folder,
-            env=self.environment | env,
+            env=self.environment | preloaded.environment(words[0]) | env,
             input=text,
             capture_output=True,
             text=True,
