@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from . import boot_configuration, life_plan
 from ._contract import BadInputs
-from .cluster_work import Cluster, Etcd, TimeIsUp, another_going_down, answers, held_up, look_at_etcd
+from .cluster_work import Cluster, Etcd, StartWatch, TimeIsUp, another_going_down, answers, held_up, look_at_etcd
 from .etcd_joins import Joins
 from .machine_config import value_at
 from .talos_calls import Machine, NotOfThisCluster, TalosError, Unreachable
@@ -72,11 +72,12 @@ def _kubernetes(configuration: Sequence[str]) -> Minor | None:
 
 def gate(cluster: Cluster, machine: Machine, *, control_plane: bool, before: list[Machine], reboots: bool) -> None:
     """Wait until a machine may be changed: etcd is whole, and the machines changed ``before`` it work again."""
+    watch = StartWatch(cluster)
 
     def problem() -> str | None:
         if control_plane:
             etcd = look_at_etcd(cluster)
-            reason = etcd.problem or _etcd_problem(cluster, machine, etcd, reboots)
+            reason = watch.doubt(etcd) or etcd.problem or _etcd_problem(cluster, machine, etcd, reboots)
             if reason or not etcd.born:
                 return reason
         return next((reason for other in before if (reason := _not_back(cluster, other))), None)

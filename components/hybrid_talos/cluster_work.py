@@ -101,7 +101,7 @@ class Etcd:
 
     voters: Sequence[Voter] = ()
     born: bool = True
-    """False when no member has ever started: the cluster was not bootstrapped yet."""
+    """False when no member that answers has started since its boot; `StartWatch` tells whether none ever has."""
     problem: str = ""
     """Why nothing is known of a cluster that was born: no quorum, or nobody answers."""
     waiting: frozenset[str] = frozenset()
@@ -156,6 +156,40 @@ def has_no_etcd(cluster: Cluster, machine: Machine) -> bool:
         return cluster.talos.etcd_is_empty(machine)
     except TalosError:
         return False
+
+
+def about_to_start(cluster: Cluster, machine: Machine) -> str | None:
+    """Return why a machine that has not started etcd may be a member, or None."""
+    if has_no_etcd(cluster, machine) or cluster.talos.in_maintenance(machine):
+        return None
+    return f"{machine.name} may have data of etcd, which has not started yet"
+
+
+class StartWatch:
+    """Tells a cluster that was never started from one after a power cut, in which no etcd has started either.
+
+    Their data tells them apart. It cannot always be looked at, and a machine may be stuck before its etcd until the
+    very change that waits here, so the doubt ends after the time that a reboot takes.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._since: float | None = None
+
+    @property
+    def over(self) -> bool:
+        """Whether no etcd was seen to start in all of that time."""
+        return self._since is not None and self._cluster.clock() >= self._since + self._cluster.limits.lost
+
+    def doubt(self, etcd: Etcd) -> str | None:
+        """Take the next look at etcd; return why a cluster that seems unborn in it may not be, or None."""
+        if etcd.born:
+            self._since = None
+            return None
+        if self._since is None:
+            self._since = self._cluster.clock()
+        waiting = [] if self.over else [m for m in self._cluster.members if m.address in etcd.waiting]
+        return next((reason for machine in waiting if (reason := about_to_start(self._cluster, machine))), None)
 
 
 def wait_for_etcd(

@@ -19,10 +19,11 @@ from .cluster_life import ARRIVAL
 from .cluster_work import (
     Cluster,
     Etcd,
+    StartWatch,
     TimeIsUp,
+    about_to_start,
     another_going_down,
     answers,
-    has_no_etcd,
     healthy_member,
     held_up,
     look_at_etcd,
@@ -218,7 +219,7 @@ def _others_vote(cluster: Cluster, machine: Machine, *, alive: bool) -> bool:
         others = any(voter.address != machine.address and not voter.learner for voter in etcd.voters)
         doubt = etcd.problem or etcd.unborn_but(machine.address)
         if alive and not doubt and not etcd.born:
-            doubt = _about_to_start(cluster, machine)
+            doubt = about_to_start(cluster, machine)
         if not doubt:
             return None
         if alive and (machine.address in etcd.silent or not _shows_no_etcd(cluster, machine)):
@@ -241,11 +242,6 @@ def _shows_no_etcd(cluster: Cluster, machine: Machine) -> bool:
     """Return whether a machine answers now and its etcd does not: a look at all may take longer than an outage."""
     alone = look_at_etcd(replace(cluster, members=[machine]))
     return not alone.voters and not alone.silent
-
-
-def _about_to_start(cluster: Cluster, machine: Machine) -> str | None:
-    """Return why a cluster in which no etcd has started may have been born: after a power cut all begin like that."""
-    return None if has_no_etcd(cluster, machine) else f"{machine.name} may have data of etcd, which has not started yet"
 
 
 def attempt_of(cluster: Cluster) -> Callable[[Machine], None] | None:
@@ -328,15 +324,12 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
 
     In a ``teardown`` no number of members is kept, but whoever is left has quorum.
     """
-    unborn_since: float | None = None
+    watch = StartWatch(cluster)
 
     def problem(etcd: Etcd) -> str | None:
-        nonlocal unborn_since
+        doubt = watch.doubt(etcd)
         if not etcd.born:
-            unborn_since = cluster.clock() if unborn_since is None else unborn_since
-            early = alive and cluster.clock() < unborn_since + cluster.limits.lost
-            doubt = etcd.unborn_but("" if alive else machine.address)
-            return doubt or (_about_to_start(cluster, machine) if early else None)
+            return etcd.unborn_but("" if alive else machine.address) or doubt
         own = life_plan.find(etcd.voters, machine.name, machine.address)
         wanted = 1 if teardown else len(cluster.members)
         reason = life_plan.removal_problem(etcd.voters, own, wanted) if own is not None else None

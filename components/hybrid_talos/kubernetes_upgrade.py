@@ -3,7 +3,7 @@
 from pulumi.dynamic import DiffResult
 
 from . import life_plan, life_props
-from .cluster_work import Cluster, Etcd, answers, healthy_member, look_at_etcd, take_snapshot
+from .cluster_work import Cluster, Etcd, StartWatch, answers, healthy_member, look_at_etcd, take_snapshot
 from .etcd_joins import Joins
 from .kubernetes_nodes import Nodes
 from .life_props import Properties
@@ -65,18 +65,16 @@ def delete(_props: Properties) -> None:
 def _settled(cluster: Cluster) -> Etcd:
     """Wait until etcd is whole, or it is plain that the cluster was never started; return etcd as it is then."""
     found: list[Etcd] = []
-    unborn_since: float | None = None
+    watch = StartWatch(cluster)
 
     def ill() -> str | None:
-        nonlocal unborn_since
         found.append(look_at_etcd(cluster))
         etcd = found[-1]
+        doubt = watch.doubt(etcd)
         if etcd.born:
-            unborn_since = None
             return etcd.problem or life_plan.whole_problem(etcd.voters)
-        unborn_since = cluster.clock() if unborn_since is None else unborn_since
         # Those that never answer in all of the time that a reboot takes are no members that only restart.
-        return etcd.unborn_but("") if cluster.clock() < unborn_since + cluster.limits.lost else None
+        return None if watch.over else etcd.unborn_but("") or doubt
 
     Joins(cluster, cluster.members).wait("Kubernetes must not be upgraded now", cluster.limits.gate, ill)
     return found[-1]

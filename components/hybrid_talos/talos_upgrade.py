@@ -10,6 +10,7 @@ from . import life_plan, life_props
 from .cluster_work import (
     Cluster,
     Etcd,
+    StartWatch,
     another_going_down,
     answers,
     going_down,
@@ -114,13 +115,17 @@ def upgrade(cluster: Cluster, task: Task) -> str:
 def _nothing_to_do(cluster: Cluster, task: Task) -> str | None:
     """Return why an upgrade is not for this machine now, or None; wait for a machine that is just rebooting."""
     found: list[str] = []
+    watch = StartWatch(cluster)
 
     def look() -> str | None:
         answer = answers(cluster, task.machine)
         if answer is False:
             found.append("waits for its configuration, which installs the version")
             return None
-        if cluster.members and not look_at_etcd(cluster).born:
+        etcd = look_at_etcd(cluster) if cluster.members else Etcd()
+        if doubt := watch.doubt(etcd):
+            return doubt
+        if not etcd.born:
             found.append("the cluster was not started yet")
             return None
         if not answer:
@@ -134,10 +139,12 @@ def _nothing_to_do(cluster: Cluster, task: Task) -> str | None:
 
 def _gate(cluster: Cluster, machine: Machine) -> Etcd:
     """Wait until a control plane may go down, and return etcd as it is then; WorkError when it may not."""
+    watch = StartWatch(cluster)
 
     def problem(etcd: Etcd) -> str | None:
+        doubt = watch.doubt(etcd)
         if not etcd.born:
-            return etcd.unborn_but("")
+            return etcd.unborn_but("") or doubt
         reason = life_plan.touch_problem(etcd.voters, machine.address, len(cluster.members))
         return reason or another_going_down(cluster, etcd, machine.address)
 
