@@ -169,27 +169,34 @@ class StartWatch:
     """Tells a cluster that was never started from one after a power cut, in which no etcd has started either.
 
     Their data tells them apart. It cannot always be looked at, and a machine may be stuck before its etcd until the
-    very change that waits here, so the doubt ends after the time that a reboot takes.
+    very change that waits here, so the doubt ends a while after the last of them has come up. It has to get each look.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._since: float | None = None
-
-    @property
-    def over(self) -> bool:
-        """Whether no etcd was seen to start in all of that time."""
-        return self._since is not None and self._cluster.clock() >= self._since + self._cluster.limits.lost
+        self._seen: frozenset[str] = frozenset()
+        self._since = cluster.clock()
 
     def doubt(self, etcd: Etcd) -> str | None:
-        """Take the next look at etcd; return why a cluster that seems unborn in it may not be, or None."""
+        """Return why the machines that answer in a cluster that seems unborn may be members, or None."""
+        cluster, limits = self._cluster, self._cluster.limits
         if etcd.born:
-            self._since = None
+            self._seen = frozenset()
             return None
-        if self._since is None:
-            self._since = self._cluster.clock()
-        waiting = [] if self.over else [m for m in self._cluster.members if m.address in etcd.waiting]
-        return next((reason for machine in waiting if (reason := about_to_start(self._cluster, machine))), None)
+        if not etcd.waiting <= self._seen:
+            self._seen, self._since = self._seen | etcd.waiting, cluster.clock()
+        # Well within the waits that it is a part of, whose limits are set apart from each other.
+        if cluster.clock() >= self._since + min(limits.lost, limits.gate / 2, limits.boot / 2):
+            return None
+        waiting = (machine for machine in cluster.members if machine.address in etcd.waiting)
+        return next((reason for machine in waiting if (reason := about_to_start(cluster, machine))), None)
+
+    def any_doubt(self, etcd: Etcd) -> str | None:
+        """Return the same of silent machines too, until they count as dead: for work that an unborn cluster skips."""
+        doubt = self.doubt(etcd)
+        if doubt or etcd.born or self._cluster.clock() >= self._since + self._cluster.limits.lost:
+            return doubt
+        return etcd.unborn_but("")
 
 
 def wait_for_etcd(
@@ -201,10 +208,11 @@ def wait_for_etcd(
     the cluster.
     """
     found: list[Etcd] = []
+    watch = StartWatch(cluster)
 
     def look() -> str | None:
         found.append(look_at_etcd(cluster))
-        return found[-1].problem or problem(found[-1])
+        return watch.doubt(found[-1]) or found[-1].problem or problem(found[-1])
 
     (wait or cluster.wait)(what, seconds, look)
     return found[-1]

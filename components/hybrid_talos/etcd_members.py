@@ -19,7 +19,6 @@ from .cluster_life import ARRIVAL
 from .cluster_work import (
     Cluster,
     Etcd,
-    StartWatch,
     TimeIsUp,
     about_to_start,
     another_going_down,
@@ -324,12 +323,10 @@ def _leave(cluster: Cluster, machine: Machine, *, alive: bool, drain_seconds: fl
 
     In a ``teardown`` no number of members is kept, but whoever is left has quorum.
     """
-    watch = StartWatch(cluster)
 
     def problem(etcd: Etcd) -> str | None:
-        doubt = watch.doubt(etcd)
         if not etcd.born:
-            return etcd.unborn_but("" if alive else machine.address) or doubt
+            return etcd.unborn_but("" if alive else machine.address)
         own = life_plan.find(etcd.voters, machine.name, machine.address)
         wanted = 1 if teardown else len(cluster.members)
         reason = life_plan.removal_problem(etcd.voters, own, wanted) if own is not None else None

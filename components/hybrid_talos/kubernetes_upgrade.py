@@ -70,11 +70,8 @@ def _settled(cluster: Cluster) -> Etcd:
     def ill() -> str | None:
         found.append(look_at_etcd(cluster))
         etcd = found[-1]
-        doubt = watch.doubt(etcd)
-        if etcd.born:
-            return etcd.problem or life_plan.whole_problem(etcd.voters)
-        # Those that never answer in all of the time that a reboot takes are no members that only restart.
-        return None if watch.over else etcd.unborn_but("") or doubt
+        doubt = watch.any_doubt(etcd)
+        return (etcd.problem or life_plan.whole_problem(etcd.voters)) if etcd.born else doubt
 
     Joins(cluster, cluster.members).wait("Kubernetes must not be upgraded now", cluster.limits.gate, ill)
     return found[-1]

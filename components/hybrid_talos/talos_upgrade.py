@@ -123,7 +123,7 @@ def _nothing_to_do(cluster: Cluster, task: Task) -> str | None:
             found.append("waits for its configuration, which installs the version")
             return None
         etcd = look_at_etcd(cluster) if cluster.members else Etcd()
-        if doubt := watch.doubt(etcd):
+        if doubt := watch.any_doubt(etcd):
             return doubt
         if not etcd.born:
             found.append("the cluster was not started yet")
@@ -139,12 +139,10 @@ def _nothing_to_do(cluster: Cluster, task: Task) -> str | None:
 
 def _gate(cluster: Cluster, machine: Machine) -> Etcd:
     """Wait until a control plane may go down, and return etcd as it is then; WorkError when it may not."""
-    watch = StartWatch(cluster)
 
     def problem(etcd: Etcd) -> str | None:
-        doubt = watch.doubt(etcd)
         if not etcd.born:
-            return etcd.unborn_but("") or doubt
+            return etcd.unborn_but("")
         reason = life_plan.touch_problem(etcd.voters, machine.address, len(cluster.members))
         return reason or another_going_down(cluster, etcd, machine.address)
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 from hybrid_talos import change_gate, etcd_members, kubernetes_upgrade, talos_upgrade
-from hybrid_talos.cluster_work import Cluster
+from hybrid_talos.cluster_work import Cluster, Limits
 from hybrid_talos.talos_calls import EtcdMember, KubernetesImages, Machine, Service, TalosError
 from hybrid_talos.talos_upgrade import Target, Task
 from life_world import Box, Entry, FakeTalos, NodeObject, World, cluster_in
@@ -17,16 +17,18 @@ STARTED = 200
 
 
 def three(*, born: bool, starts: float = STARTED, cut: float = 0) -> tuple[World, Cluster]:
-    """Return a cluster whose machines answer all the time, and show no etcd from ``cut`` until it ``starts``."""
+    """Return a cluster whose machines show no etcd from ``cut`` until it ``starts``."""
 
     class Booting(FakeTalos):
         def etcd_members(self, machine: Machine) -> Sequence[EtcdMember]:
             if cut <= self.world.now < starts:
+                self._call(machine)
                 raise TalosError("connection to etcd refused")
             return super().etcd_members(machine)
 
         def services(self, machine: Machine) -> Sequence[Service]:
-            return [Service("etcd", "Waiting", "?")] if cut <= self.world.now < starts else super().services(machine)
+            running = super().services(machine)
+            return [Service("etcd", "Waiting", "?")] if cut <= self.world.now < starts else running
 
     world = World(random.Random(1), bootstraps=int(born), next_id=4)
     for number, machine in enumerate(MACHINES, 1):
@@ -100,9 +102,37 @@ def test_a_cluster_without_data_is_not_waited_for(work: Callable[[Cluster], obje
 
 
 @pytest.mark.parametrize("work", WORK)
+@pytest.mark.parametrize("limits", [Limits(), Limits(gate=900, lost=1200), Limits(gate=180), Limits(boot=180)])
 def test_machines_that_are_stuck_before_their_etcd_do_not_hold_up_what_may_repair_them(
-    work: Callable[[Cluster], object],
+    work: Callable[[Cluster], object], limits: Limits
 ) -> None:
     world, cluster = three(born=True, starts=float("inf"))
-    work(cluster)
-    assert cluster.limits.lost <= world.now < cluster.limits.gate
+    work(replace(cluster, limits=limits))
+    assert 90 <= world.now < limits.gate
+
+
+def test_those_that_come_up_late_have_their_time_too() -> None:
+    world, cluster = three(born=True, starts=500)
+    world.cut_off = {"192.0.2.1": 400, "192.0.2.2": 400}
+    etcd_members.remove_control_plane(cluster, LAST, 0)
+    assert [line.partition(" ")[2] for line in world.log] == ["leave cp-3", "reset cp-3"]
+
+
+def test_a_second_cut_begins_the_time_anew() -> None:
+    world, cluster = three(born=True, starts=460)
+
+    def sleep(seconds: float) -> None:
+        world.advance(seconds)
+        world.cut_off = dict.fromkeys(world.boxes, 360) if world.now > 120 else {}
+
+    etcd_members.remove_control_plane(replace(cluster, sleep=sleep), LAST, 0)
+    assert [line.partition(" ")[2] for line in world.log] == ["leave cp-3", "reset cp-3"]
+
+
+@pytest.mark.parametrize("work", [upgrade_talos, upgrade_kubernetes])
+def test_an_empty_machine_that_is_up_first_lets_no_upgrade_be_skipped(work: Callable[[Cluster], object]) -> None:
+    world, cluster = three(born=True)
+    world.cut_off = dict.fromkeys(world.boxes, 100)
+    world.boxes["192.0.2.4"] = Box("192.0.2.4")
+    cluster = replace(cluster, members=[*MACHINES, Machine("cp-4", "192.0.2.4", "192.0.2.4")])
+    assert str(work(cluster)).startswith("upgraded")
