@@ -59,3 +59,8 @@ def test_it_ends_with_the_process_that_was_started(tmp_path: Path, number: signa
     # The pipes end when nobody is left who could write.
     process.communicate(timeout=120)
     assert process.returncode == -number
+
+
+def test_a_program_whose_end_is_not_heard_of_fails_and_is_not_run_again(tmp_path: Path) -> None:
+    process = start(tmp_path, "import os, signal; print('ran'); os.kill(os.getppid(), signal.SIGKILL)")
+    assert (process.communicate()[0], process.returncode) == ("ran\n", 70)

@@ -12,7 +12,18 @@ import pytest
 from lab_folder import ROOT
 
 BLOCKS = re.findall(r"```console\n(.*?)```", (ROOT / "docs" / "tutorial.md").read_text(), re.DOTALL)
-LEFT_OUT = (".venv", ".git", ".lab", ".cache", "build", ".mypy_cache", ".ruff_cache", ".pytest_cache", "__pycache__")
+LEFT_OUT = (
+    ".venv",
+    ".git",
+    ".lab",
+    ".cache",
+    "build",
+    "dist",
+    ".mypy_cache",
+    ".ruff_cache",
+    ".pytest_cache",
+    "__pycache__",
+)
 FLAGS = doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE
 
 

@@ -1,8 +1,13 @@
 """The SDKs' packages give the same classes kind by kind as whole, and import no others."""
 
+import json
+import re
 import subprocess
 import sys
+from importlib import import_module
 from pathlib import Path
+
+from preloaded.server import LIBRARIES
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -44,3 +49,32 @@ def test_a_package_imports_what_is_asked_for_and_the_rest_when_it_must() -> None
     done = subprocess.run([sys.executable, "-c", SHOWS], cwd=ROOT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert "has no attribute 'PublicIPPrefixes'" in done.stdout
+
+
+NAMES = """
+import importlib, json, sys
+from stacks.sdk_kinds import import_by_kind
+import_by_kind()
+for package, name in json.load(sys.stdin):
+    found = getattr(importlib.import_module(package), name)
+    print(getattr(found, "__module__", ""), found.__name__)
+"""
+
+
+def test_every_name_that_our_code_has_is_the_same_either_way() -> None:
+    """Most tests on the engine have these packages whole, and would not notice."""
+    code = "".join(path.read_text() for part in ("components", "stacks") for path in (ROOT / part).rglob("*.py"))
+    words = sorted(set(re.findall(r"\.([A-Za-z]\w*)", code)))
+    packages = [import_module(name) for name in LIBRARIES if name.startswith("pulumi_")]
+    whole = {
+        (package.__name__, word): f"{getattr(found, '__module__', '')} {found.__name__}"
+        for package in packages
+        for word in words
+        if callable(found := getattr(package, word, None))
+    }
+    assert {("pulumi_alicloud.ess", "ScalingGroup"), ("pulumi_azure_native.network", "Subnet")} <= whole.keys()
+    asked = json.dumps(list(whole))
+    done = subprocess.run(
+        [sys.executable, "-c", NAMES], input=asked, cwd=ROOT, capture_output=True, text=True, check=False
+    )
+    assert done.stdout.splitlines() == list(whole.values()), done.stderr

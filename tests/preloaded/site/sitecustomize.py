@@ -3,6 +3,7 @@
 Python imports this at its start when its folder is in PYTHONPATH. It returns in all but those processes.
 """
 
+import contextlib
 import os
 import sys
 
@@ -23,8 +24,13 @@ def _stand_in(address: str, words: list[str]) -> None:
         asked = {"words": words, "path": sys.path, "folder": os.getcwd(), "env": dict(os.environ)}
         print(json.dumps(asked), file=lines, flush=True)
         worker = int(lines.readline())
+
+        def hand_on(number: int, _frame: object) -> None:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(worker, number)
+
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, lambda number, _frame: os.kill(worker, number))
+            signal.signal(number, hand_on)
         status = int(lines.readline())
     if status < 0:
         if status != -signal.SIGKILL:
@@ -35,4 +41,8 @@ def _stand_in(address: str, words: list[str]) -> None:
 
 # A program with a virtual environment of its own has other libraries.
 if os.environ.get("PRELOADED_PREFIX") == sys.prefix and _started_by_the_engine(sys.orig_argv[1:]):
-    _stand_in(os.environ["PRELOADED_SERVER"], sys.orig_argv[1:])
+    try:
+        _stand_in(os.environ["PRELOADED_SERVER"], sys.orig_argv[1:])
+    except BaseException:  # noqa: BLE001 - Python would go on after it, and run the program a second time
+        sys.excepthook(*sys.exc_info())
+        os._exit(70)
