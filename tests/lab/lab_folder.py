@@ -38,7 +38,9 @@ class Lab:
         """Run ``python -m lab`` and check how it ended; ``code=None`` takes any end."""
         command, environment = self.command(*words), {**self.environment, **env}
         if self.python == sys.executable:
-            environment = {**environment, **preloaded.environment(words[0]), **self.env, **env}
+            if faster := preloaded.environment(words[0]):
+                # The state is written at the end, also after a failure, and not after each step: nobody kills these.
+                environment = {**environment, **faster, "PULUMI_SKIP_CHECKPOINTS": "true", **self.env, **env}
             return checked(warm.call(command, environment, _PATIENCE), words, code)
         done = subprocess.run(
             [self.python, "-m", "lab", *command],
