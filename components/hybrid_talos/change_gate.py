@@ -24,13 +24,16 @@ def first_gate(cluster: Cluster, machine: Machine, boot: str) -> None:
     That is so when a run was killed in between. A machine that is no member of etcd takes nothing away. ``boot`` is the
     digest of what needs a reboot in the configuration that comes.
     """
+    watch = StartWatch(cluster)
 
     def problem() -> str | None:
         if answers(cluster, machine) is False:
             return None
         etcd = look_at_etcd(cluster)
-        if etcd.problem or (etcd.born and life_plan.find(etcd.voters, machine.name, machine.address) is None):
-            return etcd.problem or None
+        if reason := watch.doubt(etcd) or etcd.problem:
+            return reason
+        if etcd.born and life_plan.find(etcd.voters, machine.name, machine.address) is None:
+            return None
         return _etcd_problem(cluster, machine, etcd, _reboots(cluster, machine, boot))
 
     Joins(cluster, cluster.members).wait(f"{machine.name} must not be configured now", cluster.limits.gate, problem)

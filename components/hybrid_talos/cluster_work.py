@@ -200,19 +200,25 @@ class StartWatch:
 
 
 def wait_for_etcd(
-    cluster: Cluster, what: str, seconds: float, problem: Callable[[Etcd], str | None], wait: Wait | None = None
+    cluster: Cluster,
+    what: str,
+    seconds: float,
+    problem: Callable[[Etcd], str | None],
+    wait: Wait | None = None,
+    *,
+    doubt: Callable[[StartWatch, Etcd], str | None] = StartWatch.doubt,
 ) -> Etcd:
     """Wait until there is no problem with etcd any more, and return the look that showed it.
 
     What follows must go by that look: the next one may have met nobody who answered. ``wait`` waits in another way than
-    the cluster.
+    the cluster. ``doubt`` tells why a cluster that seems unborn may not be.
     """
     found: list[Etcd] = []
     watch = StartWatch(cluster)
 
     def look() -> str | None:
         found.append(look_at_etcd(cluster))
-        return watch.doubt(found[-1]) or found[-1].problem or problem(found[-1])
+        return doubt(watch, found[-1]) or found[-1].problem or problem(found[-1])
 
     (wait or cluster.wait)(what, seconds, look)
     return found[-1]

@@ -3,7 +3,7 @@
 from pulumi.dynamic import DiffResult
 
 from . import life_plan, life_props
-from .cluster_work import Cluster, Etcd, StartWatch, answers, healthy_member, look_at_etcd, take_snapshot
+from .cluster_work import Cluster, Etcd, StartWatch, answers, healthy_member, take_snapshot, wait_for_etcd
 from .etcd_joins import Joins
 from .kubernetes_nodes import Nodes
 from .life_props import Properties
@@ -64,17 +64,14 @@ def delete(_props: Properties) -> None:
 
 def _settled(cluster: Cluster) -> Etcd:
     """Wait until etcd is whole, or it is plain that the cluster was never started; return etcd as it is then."""
-    found: list[Etcd] = []
-    watch = StartWatch(cluster)
-
-    def ill() -> str | None:
-        found.append(look_at_etcd(cluster))
-        etcd = found[-1]
-        doubt = watch.any_doubt(etcd)
-        return (etcd.problem or life_plan.whole_problem(etcd.voters)) if etcd.born else doubt
-
-    Joins(cluster, cluster.members).wait("Kubernetes must not be upgraded now", cluster.limits.gate, ill)
-    return found[-1]
+    return wait_for_etcd(
+        cluster,
+        "Kubernetes must not be upgraded now",
+        cluster.limits.gate,
+        lambda etcd: life_plan.whole_problem(etcd.voters) if etcd.born else None,
+        Joins(cluster, cluster.members).wait,
+        doubt=StartWatch.any_doubt,
+    )
 
 
 def _forget_removed(cluster: Cluster, etcd: Etcd) -> None:

@@ -13,6 +13,7 @@ import yaml
 from ran import Run, checked
 
 from lab import warm
+from lab.cli import WITHOUT_CHECKPOINTS
 from lab.world import World
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -39,8 +40,8 @@ class Lab:
         command, environment = self.command(*words), {**self.environment, **env}
         if self.python == sys.executable:
             if faster := preloaded.environment(words[0]):
-                # The state is written at the end, also after a failure, and not after each step: nobody kills these.
-                environment = {**environment, **faster, "PULUMI_SKIP_CHECKPOINTS": "true", **self.env, **env}
+                # Under pytest only, where nobody kills these: the sweeps write the state after each step, as users do.
+                environment = {**environment, **faster, **WITHOUT_CHECKPOINTS, **self.env, **env}
             return checked(warm.call(command, environment, _PATIENCE), words, code)
         done = subprocess.run(
             [self.python, "-m", "lab", *command],

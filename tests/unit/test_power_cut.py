@@ -53,7 +53,12 @@ def pass_the_gate(cluster: Cluster) -> None:
     change_gate.gate(cluster, LAST, control_plane=True, before=[], reboots=True)
 
 
-WORK = [upgrade_talos, upgrade_kubernetes, pass_the_gate]
+def pass_the_first_gate(cluster: Cluster) -> None:
+    """As for a machine that is taken over, or whose first configuration was applied and not recorded."""
+    change_gate.first_gate(cluster, LAST, "another")
+
+
+WORK = [upgrade_talos, upgrade_kubernetes, pass_the_gate, pass_the_first_gate]
 
 
 def test_talos_is_upgraded_once_etcd_is_back() -> None:
@@ -77,9 +82,10 @@ def test_kubernetes_is_upgraded_once_etcd_is_back() -> None:
     assert world.kubernetes == "1.35.1"
 
 
-def test_no_control_plane_is_changed_before_etcd_is_back() -> None:
+@pytest.mark.parametrize("gate", [pass_the_gate, pass_the_first_gate])
+def test_no_control_plane_is_changed_before_etcd_is_back(gate: Callable[[Cluster], None]) -> None:
     world, cluster = three(born=True)
-    pass_the_gate(cluster)
+    gate(cluster)
     assert world.now >= STARTED
 
 
