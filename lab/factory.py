@@ -21,6 +21,10 @@ from urllib.parse import parse_qs, urlsplit
 
 from . import factory_faults as faults
 from .factory_store import VERSIONS, Factory, Refusal, extension_list, known_version, overlay_list
+from .world import After, CloudError, LostAnswer, World
+
+SCHEMATIC = "image-factory:Schematic"
+"""The kind of a fault, planned in the world, that meets the `create` of a schematic."""
 
 _RANGE = re.compile(r"bytes=(\d*)-(\d*)")
 _BLOCK = 1 << 20
@@ -43,6 +47,7 @@ class _Handler(BaseHTTPRequestHandler):
     sys_version = ""
     factory: ClassVar[Factory]
     redirect: ClassVar[bool] = False
+    world: ClassVar[World | None] = None
 
     def do_GET(self) -> None:  # noqa: N802 - the base class names it
         self._answer(self._get)
@@ -63,7 +68,9 @@ class _Handler(BaseHTTPRequestHandler):
             if self.command == "POST":
                 self.close_connection = True  # the body may not have been read
             self._send(refusal.status, f"{refusal}\n".encode(), "text/plain; charset=utf-8")
-        except (BrokenPipeError, ConnectionResetError):
+        except CloudError as error:
+            self._send(HTTPStatus.INTERNAL_SERVER_ERROR, f"{error.message}\n".encode(), "text/plain; charset=utf-8")
+        except (BrokenPipeError, ConnectionResetError, LostAnswer):
             self.close_connection = True
 
     def _post(self, parts: list[str]) -> None:
@@ -74,7 +81,11 @@ class _Handler(BaseHTTPRequestHandler):
             raise Refusal(HTTPStatus.LENGTH_REQUIRED, "the lab's factory needs a Content-Length")
         if int(length) > _BODY_LIMIT:
             raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, "schematic too large")
-        id, text = self.factory.create(self.rfile.read(int(length)))
+        body = self.rfile.read(int(length))
+        after = self.world.strike("create", SCHEMATIC) if self.world else After()
+        id, text = self.factory.create(body)
+        if self.world:
+            self.world.answer(after)
         self._send_json({"id": id, "schematic": text}, HTTPStatus.CREATED)
 
     def _get(self, parts: list[str]) -> None:
@@ -222,19 +233,26 @@ class _Server(ThreadingHTTPServer):
 
 
 def serve(
-    folder: Path, port: int = 0, *, redirect: bool = False, secure_boot: bool = True, real_size: bool = False
+    folder: Path,
+    port: int = 0,
+    *,
+    redirect: bool = False,
+    secure_boot: bool = True,
+    real_size: bool = False,
+    world: World | None = None,
 ) -> tuple[str, Callable[[], None]]:
     """Serve a factory that keeps its files in ``folder`` on a loopback port (0: any free one).
 
     With ``redirect`` an image is answered with a redirect to where it lies, as a server with a CDN does.
     ``secure_boot`` says whether it has keys to sign with, ``real_size`` whether its images are as large as real ones.
-    What is planned in ``folder`` (factory_faults) goes wrong. Returns the base URL and how to stop.
+    What is planned in ``folder`` (factory_faults) goes wrong, and what is planned in ``world`` for a `SCHEMATIC`.
+    Returns the base URL and how to stop.
 
     Raises:
         OSError: the port is taken.
     """
     factory = Factory(folder, secure_boot=secure_boot, real_size=real_size)
-    handler = type("Handler", (_Handler,), {"factory": factory, "redirect": redirect})
+    handler = type("Handler", (_Handler,), {"factory": factory, "redirect": redirect, "world": world})
     server = _Server(("127.0.0.1", port), handler)
     thread = threading.Thread(target=server.serve_forever, args=(0.05,), name="factory", daemon=True)
     thread.start()

@@ -214,7 +214,9 @@ class Session:
         def start_factory(port: int) -> None:
             # Behind a redirect, as the public one, so that a download can be gone on with.
             real_size = os.environ.get("HYBRID_TALOS_LAB_IMAGES") == "real"
-            self.factory_url, stop = factory.serve(self.places.factory, port, redirect=True, real_size=real_size)
+            self.factory_url, stop = factory.serve(
+                self.places.factory, port, redirect=True, real_size=real_size, world=self.world
+            )
             self._stack.callback(stop)
 
         ports.bind("factory", start_factory)

@@ -9,6 +9,7 @@ from typing import Any
 import yaml
 
 from bench.program import Recorder
+from lab.factory import SCHEMATIC
 from lab.sdk_schema import MODULES
 from lab.talos.api_faults import PREFIX
 
@@ -98,11 +99,11 @@ def kinds_met(stack: str, op: str) -> tuple[str, ...]:
 
 
 def steps(stack: str, op: str) -> tuple[str, ...]:
-    """Return what goes wrong in an operation: the `kinds_met`, and in the `cluster` stack each machine by itself.
+    """Return what goes wrong in an operation: the `kinds_met`, a schematic, and in the `cluster` stack each machine.
 
     Things of a cloud are alike. Machines are not: each meets the cluster in another state.
     """
-    met = kinds_met(stack, op)
+    met = (*kinds_met(stack, op), *([SCHEMATIC] if op == "create" else []))
     if stack != "cluster":
         return met
     cluster = configuration(stack)["config"]["hybrid-talos:settings"]["cluster"]

@@ -192,7 +192,12 @@ def _written(lab: helpers.Lab, folder: Path) -> dict[str, list[bytes]]:
     def keep(name: str, run: helpers.Run) -> None:
         places.setdefault(name, []).append(run.text.encode())
 
+    def preview(what: str, of: helpers.Lab) -> None:
+        for words in (("--json",), ("--markdown",), ("--diff", *_LOUD)):
+            keep(f"{what} {' '.join(words)}", of.run("preview", *words))
+
     with Watch(temporary) as watch:
+        preview("a first preview", lab)
         bench = Bench(lab)
         refusals = [Fault("hybrid", "create", kind, "fail") for kind in ("Secret", "VirtualMachineScaleSet")]
         # While it holds the cluster's keys, and before a refusal can end it.
@@ -208,14 +213,13 @@ def _written(lab: helpers.Lab, folder: Path) -> dict[str, list[bytes]]:
         if idle := [str(fault) for fault in (*refusals, kill) if fault not in bench.met]:
             raise Broken(f"{', '.join(idle)} did not strike, so that nothing can be said of what that leaves")
         places["the logs of an up that is refused, killed and repeated"] = [text.encode() for text in bench.printed]
-        changed = lab.with_settings(folder / "changed.yaml", _relabel)
-        for words in (("--json",), ("--markdown",), ("--diff", *_LOUD)):
-            keep(f"a preview {' '.join(words)}", changed.run("preview", *words))
+        preview("a preview of a change", lab.with_settings(folder / "changed.yaml", _relabel))
         keep("a broken program", _crash(lab, folder / "broken"))
     print("hybrid: up, over a refusal and a killed program")
     joined = bursts(lab, folder)
     with Watch(temporary) as later:
         for burst in joined:
+            preview(f"a first preview of {burst.stack}", burst)
             keep(f"the logs of {burst.stack}", burst.run("up", *loud, str(events / f"{burst.stack}.json")))
             print(f"{burst.stack}: up")
     for each in (lab, *joined):

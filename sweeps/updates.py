@@ -1,7 +1,8 @@
 """The updates sweep: random edits of the settings, applied one after the other; each touches what it is about alone.
 
 What happened is read from the clouds' own log, not from a plan: whatever is made, changed or deleted has to belong to
-the edit, and control planes, scale sets and groups that stay in the settings are never replaced.
+the edit, and control planes, scale sets and groups that stay in the settings are never replaced. Doing
+nothing does not pass: each edit has to change the plan, and after the `up` pools and machines are as the settings say.
 """
 
 import json
@@ -15,6 +16,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
+from lab.talos.nodes import TalosNodes
 from lab.world import World
 
 from . import helpers
@@ -38,7 +40,16 @@ class Touched(NamedTuple):
         return Touched(self.names + other.names, self.gone + other.gone, self.images or other.images)
 
 
-KEPT = ("VirtualMachineScaleSet", "ScalingGroup", "machine", "cluster")
+class Planned(NamedTuple):
+    """What a preview would do to a resource."""
+
+    op: str
+    inputs: str
+    """As JSON: two edits of one resource are both an `update`."""
+
+
+_GROUPS = {"azure": "VirtualMachineScaleSet", "aliyun": "ScalingGroup"}
+KEPT = (*_GROUPS.values(), "machine", "cluster")
 """What holds machines, and the machines themselves."""
 _RACK = ("control-plane-", "workers-")
 """What the names of the resources of the rack's machines begin with."""
@@ -237,7 +248,7 @@ class Sequence:
         """Edit, apply, and look at what was touched."""
         before, last = self._kept()
         touched = Touched(())
-        planned: dict[str, str] = {}
+        planned: dict[str, Planned] = {}
         for edit in edits:
             self.done.append(edit.__name__)
             mine = edit(self.source, self.settings)
@@ -265,22 +276,49 @@ class Sequence:
         }
         if strange:
             raise Broken(f"also touched: {', '.join(sorted(strange))}")
+        if not events:
+            raise Broken("the `up` has touched nothing")
+        self._look_at_result(after)
 
-    def _look_at_plan(self, touched: Touched, before: dict[str, str]) -> dict[str, str]:
+    def _look_at_result(self, kept: dict[str, str]) -> None:
+        """See that the clouds hold the pools of the settings, and that the rack runs their Talos."""
+        for cloud, kind in _GROUPS.items():
+            names = sorted(name for thing, name in kept.items() if thing.startswith(f"{kind} "))
+            pools = sorted(f"{cloud}-{pool['name']}-" for pool in self.settings[cloud]["pools"])
+            if len(names) != len(pools) or not all(map(str.startswith, names, pools)):
+                raise Broken(f"{cloud} holds {', '.join(names) or 'no pool'}, not one for each of {', '.join(pools)}")
+        wanted = self.settings["cluster"]["talosVersion"].removeprefix("v")
+        if (found := self._versions()) != {wanted}:
+            raise Broken(f"the rack runs Talos {', '.join(sorted(found))}, not {wanted}")
+
+    def _versions(self) -> set[str]:
+        with TalosNodes(self.bench.lab.folder / "fleet") as nodes:
+            return {node.talos.removeprefix("v") for node in nodes.nodes().values()}
+
+    def _look_at_plan(self, touched: Touched, before: dict[str, Planned]) -> dict[str, Planned]:
         """Return what a preview would do, by name; what it would not have done ``before`` has to belong to the edit."""
         steps = json.loads(self.bench.must("preview", "--json").out)["steps"]
-        plan = {step["urn"].rpartition("::")[2]: step["op"] for step in steps if step["op"] not in _QUIET}
+        plan = {
+            step["urn"].rpartition("::")[2]: Planned(
+                step["op"], json.dumps(step.get("newState", {}).get("inputs"), sort_keys=True)
+            )
+            for step in steps
+            if step["op"] not in _QUIET
+        }
+        if plan == before:
+            raise Broken("the last edit has changed nothing of the plan")
+        ops = {name: planned.op for name, planned in before.items()}
         for step in steps:
             *_, kind, name = step["urn"].split("::")
-            ends = step["op"] in _ENDS_IT and before.get(name) not in _ENDS_IT
+            ends = step["op"] in _ENDS_IT and ops.get(name) not in _ENDS_IT
             if ends and _is_kept(kind, name) and not name.startswith(touched.gone):
                 raise Broken(f"planned: {step['op']} {name}")
         images = ("image-",) if touched.images else ()
         if strange := [
             f"{op} {name}"
-            for name, op in sorted(plan.items() - before.items())
+            for name, (op, _) in sorted(plan.items())
             # A pool's component has the pool's name, and nothing behind it.
-            if not f"{name}-".startswith((*touched.names, *images))
+            if op != ops.get(name) and not f"{name}-".startswith((*touched.names, *images))
         ]:
             raise Broken(f"also planned: {', '.join(strange)}")
         return plan

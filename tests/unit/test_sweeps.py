@@ -9,7 +9,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, nullcontext
 from copy import deepcopy
 from pathlib import Path
 from random import Random
@@ -151,6 +151,43 @@ def test_what_is_made_anew_under_its_old_id_counts_as_replaced(
     monkeypatch.setattr(sequence.bench, "must", must)
     with pytest.raises(runs.Broken, match=f"replace {name}|{name}. was replaced"):
         sequence.step([updates.upgrade])
+
+
+@pytest.mark.parametrize(
+    ("left_out", "said"),
+    [
+        ("the plan", "changed nothing of the plan"),
+        ("the second edit", "changed nothing of the plan"),
+        ("the up", "touched nothing"),
+        ("a pool", "aliyun holds .*, not one for each of"),
+        ("the upgrade", r"runs Talos 1\.0\.0, .*not 1\."),
+        ("nothing", ""),
+    ],
+)
+def test_an_edit_that_comes_to_nothing_is_not_survived(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, left_out: str, said: str
+) -> None:
+    sequence = updates.Sequence(tmp_path, Random(1))
+    settings = sequence.settings
+    with closing(World(sequence.bench.lab.folder)) as world:
+        for cloud, kind in (("azure", "VirtualMachineScaleSet"), ("aliyun", "ScalingGroup")):
+            for pool in settings[cloud]["pools"][(left_out, cloud) == ("a pool", "aliyun") :]:
+                world.put(cloud, kind, pool["name"], {})
+                world.event(cloud, "create", kind, pool["name"], f"{cloud}-{pool['name']}-group")
+
+    def must(verb: str, *_: str) -> helpers.Run:
+        if verb == "up" and left_out != "the up":
+            with closing(World(sequence.bench.lab.folder)) as world:
+                world.event("talos", "update", "ConfigurationApply", "an-id", "control-plane-cp-1-config")
+        inputs = {"edits": 1 if left_out == "the second edit" else len(sequence.done)}
+        step = {"urn": "urn::kind::control-plane-cp-1-config", "op": "update", "newState": {"inputs": inputs}}
+        return helpers.Run(0, json.dumps({"steps": [] if left_out == "the plan" else [step]}), "")
+
+    old = {"1.0.0"} if left_out == "the upgrade" else set()
+    monkeypatch.setattr(sequence.bench, "must", must)
+    monkeypatch.setattr(sequence, "_versions", lambda: {settings["cluster"]["talosVersion"].lstrip("v"), *old})
+    with pytest.raises(runs.Broken, match=said) if said else nullcontext():
+        sequence.step([updates.image, updates.upgrade])
 
 
 def test_a_late_answer_is_held_back_after_the_work(tmp_path: Path) -> None:
