@@ -17,7 +17,7 @@ from hybrid_talos.cluster_work import Cluster
 from hybrid_talos.etcd_members import remove_control_plane
 from hybrid_talos.talos_calls import EtcdMember, Identity, Machine, Service, TalosError, Unreachable
 from hybrid_talos.work_provider import WorkError
-from life_world import LONG_OUTAGES, Box, Entry, FakeNodes, FakeTalos, World, cluster_in
+from life_world import LONG_OUTAGES, Box, Entry, FakeNodes, FakeTalos, NodeObject, World, cluster_in
 
 LOOK = ("etcd_members", "services")
 """The calls by which a machine is asked about etcd."""
@@ -179,6 +179,35 @@ def test_what_was_refused_is_asked_again(monkeypatch: pytest.MonkeyPatch, call: 
     assert [entry.name for entry in world.voters()] == ["cp-1", "cp-2"]
     assert not world.boxes["192.0.2.3"].configured
     assert world.snapshots == 1
+
+
+@pytest.mark.parametrize("teardown", [False, True], ids=["removal", "teardown"])
+@pytest.mark.parametrize("seconds", [10, 3600], ids=["for a moment", "for long"])
+def test_a_node_whose_deletion_is_refused_is_not_left_unseen(
+    monkeypatch: pytest.MonkeyPatch, seconds: int, teardown: bool
+) -> None:
+    world, cluster = three_alone()
+    world.nodes["cp-3"] = NodeObject()
+    delete = FakeNodes.delete
+    asked: list[float] = []
+
+    def refuse(nodes: FakeNodes, name: str) -> None:
+        asked.append(world.now)
+        if world.now < asked[0] + seconds:
+            raise WorkError("the Kubernetes API is not reached")
+        delete(nodes, name)
+
+    monkeypatch.setattr(FakeNodes, "delete", refuse)
+    if teardown:
+        etcd_members.take_down(cluster, machine(3), control_plane=True)
+        assert ("kubectl delete node cp-3" in str(world.warnings)) == ("cp-3" in world.nodes) == (seconds == 3600)
+        return
+    if seconds == 3600:
+        with pytest.raises(WorkError, match="cp-3 is removed, but its Node is left"):
+            remove_control_plane(cluster, machine(3), 0)
+        world.advance(seconds)
+    remove_control_plane(cluster, machine(3), 0)
+    assert "cp-3" not in world.nodes
 
 
 @pytest.mark.parametrize("change", [{"dead": True}, {"stops_at": float("inf")}], ids=["dies", "goes down"])

@@ -172,8 +172,9 @@ def test_an_edit_that_comes_to_nothing_is_not_survived(
     with closing(World(sequence.bench.lab.folder)) as world:
         for cloud, kind in (("azure", "VirtualMachineScaleSet"), ("aliyun", "ScalingGroup")):
             for pool in settings[cloud]["pools"][(left_out, cloud) == ("a pool", "aliyun") :]:
-                world.put(cloud, kind, pool["name"], {})
-                world.event(cloud, "create", kind, pool["name"], f"{cloud}-{pool['name']}-group")
+                name = f"{cloud}-{pool['name']}-group"
+                world.put(cloud, kind, name, {})
+                world.event(cloud, "create", kind, name, name)
 
     def must(verb: str, *_: str) -> helpers.Run:
         if verb == "up" and left_out != "the up":
