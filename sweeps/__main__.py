@@ -138,8 +138,9 @@ def faults(
     """Let things fail, be slow and lose their answers, and kill the program, the engine and a provider."""
     from .faults import matching, rounds, run
 
+    typer.echo("running the program, to learn what each stack makes", err=True)
     try:
-        # The program is run to learn its kinds, and its notices are for nobody.
+        # Its notices are for nobody.
         with _errors_to(os.open(os.devnull, os.O_WRONLY)):
             planned = matching(only) if only else rounds(seed, sample)
     except ValueError as error:
