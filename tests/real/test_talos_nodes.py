@@ -2,6 +2,7 @@
 
 import os
 import signal
+import socket
 import subprocess
 import time
 from collections.abc import Iterator
@@ -11,7 +12,7 @@ import pytest
 from talos_cluster import CONTROL_PLANES, QUICK, WORKERS, Cluster
 
 from lab import tools
-from lab.talos.nodes import Machine, NodesError, TalosNodes, Timings
+from lab.talos.nodes import KUBERNETES_PORT, PORT, Machine, NodesError, TalosNodes, Timings
 
 pytestmark = pytest.mark.real
 
@@ -441,6 +442,24 @@ def test_a_fleet_that_was_killed_comes_back_as_it_was(cluster: Cluster) -> None:
     assert [e.members for e in nodes.etcds()] == [e.members for e in etcds]
     assert len(nodes.events()) >= lines
     assert cluster.members("cp-1") == list(CONTROL_PLANES)
+
+
+def test_what_is_said_of_a_node_holds_for_its_ports(tmp_path: Path, talosctl: Path) -> None:
+    def listens(name: str, port: int) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex((nodes.endpoint(name), port)) == 0
+
+    cluster = Cluster(tmp_path, talosctl, timings=QUICK)
+    with cluster.nodes:
+        cluster.up()
+    # Ports are opened one after the other: so many keep those of Kubernetes waiting, as a busy machine does.
+    spares = [Machine(f"spare-{number}") for number in range(60)]
+    with TalosNodes(cluster.nodes.folder, spares) as nodes:
+        found = nodes.wait("up", lambda n: all(node.ready if node.role else node.online for node in n.values()))
+        assert [name for name in CONTROL_PLANES if not listens(name, KUBERNETES_PORT)] == []
+        assert [name for name in found if not listens(name, PORT)] == []
+        nodes.power_off("worker-1")
+        assert not listens("worker-1", PORT)
 
 
 def test_kubernetes_answers_as_long_as_etcd_has_quorum(cluster: Cluster) -> None:

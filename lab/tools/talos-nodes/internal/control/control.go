@@ -22,6 +22,8 @@ func Handler(f *fleet.Fleet) http.Handler {
 	handle := func(pattern string, serve func(*http.Request) (any, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			answer, err := serve(r)
+			// Whoever is told that a node is up, or down, must find its ports so.
+			f.Settle()
 			write(w, answer, err)
 		})
 	}

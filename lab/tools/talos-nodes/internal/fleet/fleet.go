@@ -155,6 +155,15 @@ func (f *Fleet) OnTick(do func(time.Time)) { f.tickers = append(f.tickers, do) }
 // Later runs something without the fleet's lock, after what was given before.
 func (f *Fleet) Later(hook func()) { f.hooks <- hook }
 
+// Settle returns when all that was given to Later has run: ports open and close behind the model, on a busy machine far
+// behind it. The fleet's lock must not be held.
+func (f *Fleet) Settle() {
+	done := make(chan struct{})
+
+	f.Later(func() { close(done) })
+	<-done
+}
+
 // Do runs a change of the model alone, and saves what it changed.
 func (f *Fleet) Do(change func()) {
 	f.mu.Lock()
