@@ -21,7 +21,7 @@ from urllib.parse import parse_qs, urlsplit
 
 from . import factory_faults as faults
 from .factory_store import VERSIONS, Factory, Refusal, extension_list, known_version, overlay_list
-from .world import After, CloudError, LostAnswer, World
+from .world import CloudError, LostAnswer, World
 
 SCHEMATIC = "image-factory:Schematic"
 """The kind of a fault, planned in the world, that meets the `create` of a schematic."""
@@ -82,11 +82,16 @@ class _Handler(BaseHTTPRequestHandler):
         if int(length) > _BODY_LIMIT:
             raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, "schematic too large")
         body = self.rfile.read(int(length))
-        after = self.world.strike("create", SCHEMATIC) if self.world else After()
-        id, text = self.factory.create(body)
-        if self.world:
-            self.world.answer(after)
+        id, text = self._create(body)
         self._send_json({"id": id, "schematic": text}, HTTPStatus.CREATED)
+
+    def _create(self, body: bytes) -> tuple[str, str]:
+        if self.world is None:
+            return self.factory.create(body)
+        after = self.world.strike("create", SCHEMATIC)
+        created = self.factory.create(body)
+        self.world.answer(after)
+        return created
 
     def _get(self, parts: list[str]) -> None:
         match parts:

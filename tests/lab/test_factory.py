@@ -7,6 +7,7 @@ import socket
 import struct
 import threading
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ import zstandard
 from lab import factory
 from lab.factory_disk import Disk
 from lab.factory_schematic import InvalidSchematic, canonical, schematic_id
+from lab.world import World
 
 # siderolabs/image-factory pkg/schematic/schematic_test.go
 UPSTREAM_IDS = [
@@ -303,3 +305,24 @@ def test_a_client_that_is_killed_leaves_no_traceback(url: str, capsys: pytest.Ca
     for thread in serving:
         thread.join(60)
     assert "socketserver" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("action", "answer", "kept"), [("fail", 500, False), ("lost", None, True), ("slow", 201, True)]
+)
+def test_a_planned_fault_meets_one_schematic(tmp_path: Path, action: str, answer: int | None, kept: bool) -> None:
+    body = '{"customization": {"extraKernelArgs": ["noapic"]}}'
+    with closing(World(tmp_path)) as world:
+        world.plan_fault("create", factory.SCHEMATIC, action)
+        url, stop = factory.serve(tmp_path / "factory", world=world)
+        try:
+            if answer is None:
+                with pytest.raises(requests.ConnectionError):
+                    post(url, body)
+            else:
+                assert post(url, body).status_code == answer
+            assert [fault.done for fault in world.faults()] == [1]
+            assert fetch(url, f"schematics/{schematic_id(canonical(body.encode()))}").ok == kept
+            assert post(url, body).status_code == 201
+        finally:
+            stop()
