@@ -4,7 +4,8 @@ import json
 import os
 import platform
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -32,6 +33,8 @@ class Figure:
     """None for what is only shown."""
     took: str = ""
     """What both took on the machine that measured."""
+    day: str = ""
+    """When it was measured, as YYYY-MM-DD in UTC; `write` fills it in."""
 
     @property
     def held(self) -> bool:
@@ -43,11 +46,13 @@ def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
     """Write the table and the picture, with the figures of a benchmark in place of its last ones."""
     kept = folder / "figures.json"
     known: dict[str, list[dict[str, Any]]] = json.loads(kept.read_text()) if kept.exists() else {}
-    known[part] = [asdict(one) for one in measured]
+    today = datetime.now(UTC).date().isoformat()
+    known[part] = [asdict(replace(one, day=today)) for one in measured]
     kept.write_text(json.dumps(known, indent=2) + "\n")
     figures = [Figure(**one) for each in known.values() for one in each]
     rows = [
-        f"| {one.ratio:.2f} | {_verdict(one)} | {one.what} | {one.against.replace('|', _PIPE)} | {one.took} |"
+        f"| {one.ratio:.2f} | {_verdict(one)} | {one.what} | {one.against.replace('|', _PIPE)} | {one.took} "
+        f"| {one.day} |"
         for one in figures
     ]
     machine = f"{os.cpu_count()} cores and Python {platform.python_version()}"
@@ -69,8 +74,8 @@ def write(part: str, measured: Sequence[Figure], folder: Path = DOCS) -> None:
                 "",
                 "![Each ratio as a part of its aim](figures.svg)",
                 "",
-                "| ratio | aim | held | what | against | took |",
-                "|---|---|---|---|---|---|",
+                "| ratio | aim | held | what | against | took | measured |",
+                "|---|---|---|---|---|---|---|",
                 *rows,
                 "",
             ]

@@ -1,6 +1,7 @@
 """How the benchmarks are run: nothing is timed here, and nothing measured."""
 
 import json
+import re
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -17,6 +18,7 @@ from bench import environment, images, report, scale
 from bench.report import Figure
 
 VARIABLE = "PYTHONDONTWRITEBYTECODE"
+DAY = re.compile(r"\d{4}-\d\d-\d\d")
 
 
 def test_figures_are_written_after_each_benchmark_and_stay_beside_others(
@@ -34,12 +36,14 @@ def test_figures_are_written_after_each_benchmark_and_stay_beside_others(
     monkeypatch.setitem(program.MEASURES, program.Part.SCALE, stop)
     with pytest.raises(SystemExit):
         program.everything(SimpleNamespace(invoked_subcommand=None))
+    kept = tmp_path / "figures.json"
+    kept.write_text(DAY.sub("2001-02-03", kept.read_text()))
     measured(program.Part.STARTUP, 0.5)
     program.again([program.Part.STARTUP])
     rows = [line for line in (tmp_path / "figures.md").read_text().splitlines() if "others" in line]
-    assert rows == [
-        "| 0.50 | 1.00 | yes | startup | others |  |",
-        "| 1.00 | 1.00 | yes | components | others |  |",
+    assert [row if "2001" in row else DAY.sub("today", row) for row in rows] == [
+        "| 0.50 | 1.00 | yes | startup | others |  | today |",
+        "| 1.00 | 1.00 | yes | components | others |  | 2001-02-03 |",
     ]
     assert (tmp_path / "figures.svg").exists()
 
@@ -88,9 +92,9 @@ def test_what_a_preview_took_is_shown_and_not_judged(tmp_path: Path) -> None:
     host = scale.kind_of(["python3", "-u", "-m", "pulumi.dynamic", "127.0.0.1:1"])
     used = {"program": scale.Used(3, 200), "engine": scale.Used(2, 100), host: scale.Used(1, 50)}
     report.write("scale", [scale.share(scale.Size(10, 3, 2), scale.Preview(9.0, 2**20, 70, used))], tmp_path)
-    assert (tmp_path / "figures.md").read_text().splitlines()[-1] == (
+    assert DAY.sub("today", (tmp_path / "figures.md").read_text().splitlines()[-1]) == (
         "| 1.50 | none |  | preview: 10 pools, 3 control planes, 2 workers: the program | the engine "
-        "| 3.0 s, 2.0 s; 200 MiB, 100 MiB; custom resources 1.0 s; plan of 70 steps, 1.0 MiB |"
+        "| 3.0 s, 2.0 s; 200 MiB, 100 MiB; custom resources 1.0 s; plan of 70 steps, 1.0 MiB | today |"
     )
     assert "preview" not in (tmp_path / "figures.svg").read_text()
 
