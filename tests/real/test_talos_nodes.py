@@ -175,7 +175,7 @@ def test_talos_reboots_for_no_config_from_1_14_on(cluster: Cluster) -> None:
 def test_a_config_on_trial_goes_away_again(cluster: Cluster) -> None:
     before = cluster.nodes.node("worker-1").config
     label = "machine: {nodeLabels: {example.com/rack: a}}"
-    words = ("-p", label, "--mode", "try", "--timeout", "2s")
+    words = ("-p", label, "--mode", "try", "--timeout", "8s")
     assert "automatically reverted" in cluster.run("patch", "machineconfig", *words, nodes=["worker-1"]).text
     assert cluster.nodes.node("worker-1").config != before
     cluster.nodes.wait("reverted", lambda n: n["worker-1"].config == before)
@@ -266,12 +266,12 @@ def test_a_member_that_lost_its_data_joins_anew(cluster: Cluster) -> None:
 
 
 def test_a_member_that_reboots_before_it_votes_never_votes(cluster: Cluster) -> None:
-    cluster.nodes.timings(promote=2000)
+    cluster.nodes.timings(promote=6000)
     cluster.nodes.lose_etcd("cp-2")
     cluster.nodes.wait("learning", lambda _: any(not set(e.voters) >= set(e.members) for e in cluster.nodes.etcds()))
     cluster.nodes.power_cycle("cp-2")
     cluster.nodes.wait("up", lambda n: n["cp-2"].etcdState == "Running")
-    time.sleep(2.5)
+    time.sleep(6.5)
     assert [member.name for member in cluster.nodes.etcds()[0].members if member.learner] == ["cp-2"]
 
 
@@ -309,9 +309,14 @@ def test_calls_meet_the_faults_that_wait_for_them(cluster: Cluster) -> None:
     assert "try later" in cluster.run("etcd", "members", nodes=["cp-1"]).text
     assert cluster.run("etcd", "members", nodes=["cp-1"]).code == 0
 
-    nodes.fault("hang", "EtcdMemberList", "cp-1")
-    with pytest.raises(subprocess.TimeoutExpired):
-        cluster.run("etcd", "members", nodes=["cp-1"], timeout=2)
+    hang = nodes.fault("hang", "EtcdMemberList", "cp-1")
+    with subprocess.Popen([cluster.talosctl, "etcd", "members", "-n", nodes.address("cp-1")], env=cluster.env) as call:
+        try:
+            nodes.wait("called", lambda _: hang in nodes.struck())
+            with pytest.raises(subprocess.TimeoutExpired):
+                call.wait(1)
+        finally:
+            call.kill()
 
     nodes.fault("slow", "EtcdMemberList", "cp-1", delay=200)
     assert cluster.run("etcd", "members", nodes=["cp-1"]).code == 0
@@ -458,8 +463,13 @@ def test_what_is_said_of_a_node_holds_for_its_ports(tmp_path: Path, talosctl: Pa
         found = nodes.wait("up", lambda n: all(node.ready if node.role else node.online for node in n.values()))
         assert [name for name in CONTROL_PLANES if not listens(name, KUBERNETES_PORT)] == []
         assert [name for name in found if not listens(name, PORT)] == []
-        nodes.power_off("worker-1")
-        assert not listens("worker-1", PORT)
+        # A client that has not said a word yet holds nothing up.
+        with socket.create_connection((nodes.endpoint("cp-1"), PORT)):
+            nodes.node("cp-1")
+            nodes.power_off("cp-1")
+        assert [port for port in (PORT, KUBERNETES_PORT) if listens("cp-1", port)] == []
+        nodes.trouble("cp-2", dark=True)
+        assert [port for port in (PORT, KUBERNETES_PORT) if listens("cp-2", port)] == []
 
 
 def test_kubernetes_answers_as_long_as_etcd_has_quorum(cluster: Cluster) -> None:

@@ -45,6 +45,23 @@ type host struct {
 	front *grpc.Server
 	back  *grpc.Server
 	conn  *grpc.ClientConn
+	cut   context.CancelFunc
+}
+
+// cable is a listener whose connections end with a context. gRPC's Stop waits two minutes for one that says nothing.
+type cable struct {
+	net.Listener
+
+	plugged context.Context
+}
+
+func (c cable) Accept() (net.Conn, error) {
+	conn, err := c.Listener.Accept()
+	if err == nil {
+		context.AfterFunc(c.plugged, func() { conn.Close() }) //nolint:errcheck // it may have ended before
+	}
+
+	return conn, err
 }
 
 // New returns a server for a fleet whose nodes offer what register adds.
@@ -61,7 +78,8 @@ func (s *Server) Up(node *fleet.Node) {
 		os.Exit(1)
 	}
 
-	h := &host{node: node}
+	plugged, cut := context.WithCancel(context.Background())
+	h := &host{node: node, cut: cut}
 
 	pipe := bufconn.Listen(1 << 20)
 	h.back = s.backServer(node)
@@ -85,7 +103,7 @@ func (s *Server) Up(node *fleet.Node) {
 	s.hosts[node] = h
 	s.mu.Unlock()
 
-	go h.front.Serve(listener) //nolint:errcheck // it ends when the node goes down
+	go h.front.Serve(cable{listener, plugged}) //nolint:errcheck // it ends when the node goes down
 }
 
 // A port that was just closed may take a moment to be free again.
@@ -116,6 +134,7 @@ func (s *Server) Down(node *fleet.Node) {
 		return
 	}
 
+	h.cut()
 	h.front.Stop()
 	h.back.Stop()
 	h.conn.Close() //nolint:errcheck // nothing is behind it any more

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"hybrid-talos.dev/lab/tools/talos-nodes/internal/fleet"
 )
@@ -22,8 +23,12 @@ func Handler(f *fleet.Fleet) http.Handler {
 	handle := func(pattern string, serve func(*http.Request) (any, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			answer, err := serve(r)
+
 			// Whoever is told that a node is up, or down, must find its ports so.
-			f.Settle()
+			if strings.HasPrefix(r.URL.Path, "/nodes") || r.URL.Path == "/etcd" {
+				f.Settle()
+			}
+
 			write(w, answer, err)
 		})
 	}

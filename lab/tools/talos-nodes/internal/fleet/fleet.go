@@ -155,9 +155,11 @@ func (f *Fleet) OnTick(do func(time.Time)) { f.tickers = append(f.tickers, do) }
 // Later runs something without the fleet's lock, after what was given before.
 func (f *Fleet) Later(hook func()) { f.hooks <- hook }
 
-// Settle returns when all that was given to Later has run: ports open and close behind the model, on a busy machine far
+// Settle returns when the ports are as the model has them now: they open and close behind it, on a busy machine far
 // behind it. The fleet's lock must not be held.
 func (f *Fleet) Settle() {
+	f.Do(func() { f.tick(time.Now()) })
+
 	done := make(chan struct{})
 
 	f.Later(func() { close(done) })
