@@ -118,7 +118,8 @@ def resize(source: random.Random, settings: Settings) -> Touched:
 def relabel(source: random.Random, settings: Settings) -> Touched:
     """Another label on a pool's machines."""
     cloud, pool = _pool(source, settings)
-    pool["labels"] = {**pool["labels"], "example.com/tier": f"t{source.randrange(9)}"}
+    others = [f"t{number}" for number in range(9) if f"t{number}" != pool["labels"].get("example.com/tier")]
+    pool["labels"] = {**pool["labels"], "example.com/tier": source.choice(others)}
     return Touched((f"{cloud}-{pool['name']}-",))
 
 

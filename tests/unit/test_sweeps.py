@@ -127,6 +127,14 @@ def test_edits_say_whose_machines_may_go() -> None:
         assert set(touched.gone) <= gone | {f"aliyun-{pool['name']}-" for pool in before["aliyun"]["pools"]}
 
 
+def test_an_edit_changes_something_however_often_it_is_made() -> None:
+    settings, source = configuration("hybrid")["config"]["hybrid-talos:settings"], Random(1)
+    for edit in EDITS * 50:
+        before = deepcopy(settings)
+        edit(source, settings)
+        assert settings != before, edit.__name__
+
+
 @pytest.mark.parametrize("seen_in", ["plan", "clouds"])
 @pytest.mark.parametrize(
     ("token", "name"),
