@@ -33,6 +33,8 @@ class Killed(BaseException):
 def azure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Azure]:
     often = functools.partial(page_writer.write_pages, checkpoint_every=2 * _RUN, workers=1)
     monkeypatch.setattr(azure_page_blob, "write_pages", often)
+    # Else the reading runs ahead of the writing, and how far the last checkpoint is behind depends on the threads.
+    monkeypatch.setattr(page_writer, "_AHEAD", 0)
     monkeypatch.setattr(azure_page_blob, "_FIRST_CAPACITY", 4 * MIB)
     with azure_servers(tmp_path, monkeypatch) as made:
         yield made
@@ -93,7 +95,7 @@ def content(azure: Azure) -> bytes:
 def test_the_next_run_goes_on_from_the_checkpoint(azure: Azure, watch: Watch) -> None:
     killed(azure, watch, 36 * MIB)
     end = int(metadata(azure)["checkpoint_end"])
-    assert 8 * MIB < end <= 36 * MIB
+    assert end == 28 * MIB + _RUN
     assert blob_leases.state(azure.blob().record() or {}) == "leased"
     _, outs = azure_page_blob.create(props(azure))
     assert content(azure) == WHOLE
@@ -115,7 +117,7 @@ def test_a_run_that_was_killed_before_the_footer_or_after_it(azure: Azure, watch
     killed(azure, watch, len(DISK))
     _, outs = azure_page_blob.create(props(azure))
     assert content(azure) == WHOLE
-    assert min(watch.offsets) > 30 * MIB
+    assert watch.offsets == [len(DISK)]
     # Everything is there but the mark: as if the kill came right before it.
     record = azure.blob().record() or {}
     azure.world.put("azure-native", "blob", azure.blob().id, {**record, "metadata": {"x-ms-meta-state": "uploading"}})

@@ -174,6 +174,8 @@ def test_a_run_that_was_killed_is_gone_on_from(
     writes.kill_at = max(1, round(calls * share))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("azure.storage.blob.BlobLeaseClient.release", lambda *_: None)
+        # All of this small disk could be under way at once, with no checkpoint yet.
+        patch.setattr(page_writer, "_AHEAD", 2)
         with pytest.raises(Killed):
             azure_page_blob.create(wanted)
     first = writes.bytes
