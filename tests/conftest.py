@@ -4,11 +4,16 @@ import asyncio
 import os
 from collections.abc import Iterator
 
+import hypothesis
 import preloaded
 import pytest
 
 # An output that ends up in a name or a text without having been awaited fails instead of warning.
 os.environ.setdefault("PULUMI_ERROR_OUTPUT_STRING", "true")
+
+# Tests time nothing: on a busy machine any example may take seconds.
+hypothesis.settings.register_profile("untimed", deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow])
+hypothesis.settings.load_profile("untimed")
 
 
 def _have_an_event_loop() -> None:

@@ -21,6 +21,7 @@ _FIRST_SECONDS = 3.0
 # A log gets a line a while, however long it takes: one more for each fifth of the time so far.
 _SHARE = 5
 _WINDOW_SECONDS = 15.0
+_PATIENCE_SECONDS = 2.0
 _MB = 1_000_000
 # A call that nobody holds is cancelled.
 _sent: deque[grpc.Future] = deque(maxlen=16)
@@ -33,7 +34,7 @@ def note(line: str, *, warning: bool = False) -> None:
     if stub is not None:
         severity = engine_pb2.WARNING if warning else engine_pb2.INFO
         try:
-            stub.Log(engine_pb2.LogRequest(severity=severity, message=line, urn=""), timeout=2)
+            stub.Log(engine_pb2.LogRequest(severity=severity, message=line, urn=""), timeout=_PATIENCE_SECONDS)
         except grpc.RpcError:
             # What is said is no reason to fail.
             return
@@ -47,7 +48,7 @@ def engine_sender() -> Callable[[str], None]:
 
     def send(line: str) -> None:
         request = engine_pb2.LogRequest(severity=engine_pb2.INFO, message=line, urn="", ephemeral=True)
-        _sent.append(stub.Log.future(request, timeout=2))
+        _sent.append(stub.Log.future(request, timeout=_PATIENCE_SECONDS))
 
     return send
 

@@ -225,10 +225,15 @@ def parts(aliyun: Aliyun) -> list[int]:
     return sorted(int(number) for record in aliyun.store.uploads("images") for number in record.doc["parts"])
 
 
+def struck(aliyun: Aliyun) -> bool:
+    """Return whether the last fault holds its call: one that has not would meet the next run."""
+    return bool(aliyun.world.faults()[-1].done)
+
+
 def test_the_parts_of_a_run_that_was_killed_are_not_sent_again(aliyun: Aliyun, sent: list[int]) -> None:
     # The last of them hangs in OSS, which has the others by then.
     aliyun.world.plan_fault("update", "BucketObject", "slow", nth=4, seconds=30)
-    killed(aliyun, aliyun.image(), lambda: len(parts(aliyun)) == 3)
+    killed(aliyun, aliyun.image(), lambda: struck(aliyun) and len(parts(aliyun)) == 3)
     before, there = list(sent), parts(aliyun)
     assert aliyun.images() == []
     aliyun_custom_image.create(aliyun.image())
@@ -252,7 +257,7 @@ def test_a_part_of_other_content_is_sent_again(aliyun: Aliyun, sent: list[int]) 
 def test_a_run_that_was_killed_after_the_upload_imports_what_is_there(aliyun: Aliyun) -> None:
     aliyun.world.plan_fault("read", "ImageImport", "slow", nth=2, seconds=0)
     aliyun.world.plan_fault("create", "ImageImport", "slow", seconds=30)
-    killed(aliyun, aliyun.image(), lambda: aliyun.left() == [KEY])
+    killed(aliyun, aliyun.image(), lambda: struck(aliyun) and aliyun.left() == [KEY])
     assert aliyun.images() == []
     aliyun_custom_image.create(aliyun.image())
     assert (aliyun.names(), uploads(aliyun), aliyun.left()) == ([NAME], 1, [])
@@ -268,7 +273,7 @@ def test_an_object_that_is_not_the_image_is_written_anew(aliyun: Aliyun) -> None
 
 def test_a_run_that_was_killed_between_import_and_removal_removes_the_object(aliyun: Aliyun) -> None:
     aliyun.world.plan_fault("delete", "BucketObject", "slow", seconds=30)
-    killed(aliyun, aliyun.image(), lambda: aliyun.names() == [NAME])
+    killed(aliyun, aliyun.image(), lambda: struck(aliyun) and aliyun.names() == [NAME])
     assert aliyun.left() == [KEY]
     aliyun_custom_image.create(aliyun.image())
     assert (imports(aliyun), uploads(aliyun), aliyun.left()) == (1, 1, [])

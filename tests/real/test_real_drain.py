@@ -77,10 +77,16 @@ def on(api: Api, node: str) -> set[str]:
 def test_pods_move_and_the_budget_is_honoured(place: Api, nodes: KubernetesNodes, kubelets: Kubelets) -> None:
     deploy(place, "moving", 2)
     budget(place, "moving", 1)
-    kubelets.add(NEW, {"test": "drain"})
     nodes.cordon(OLD)
     said: list[str] = []
-    nodes.drain(OLD, 60, bare=False, say=said.append)
+
+    def say(line: str) -> None:
+        if not said:
+            # No sooner, or the first one's successor might be ready before the other is asked to go.
+            kubelets.add(NEW, {"test": "drain"})
+        said.append(line)
+
+    nodes.drain(OLD, 60, bare=False, say=say)
     assert on(place, OLD) == set()
     assert on(place, NEW) == {"moving"}
     # One of the two could go at once; the other had to wait for the first one's successor.

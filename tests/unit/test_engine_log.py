@@ -99,6 +99,7 @@ def engine(monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
     monkeypatch.setattr(sys, "argv", ["provider", f"127.0.0.1:{port}"])
+    monkeypatch.setattr("hybrid_talos.engine_log._PATIENCE_SECONDS", 60.0)
     yield made
     server.stop(0)
 

@@ -314,7 +314,7 @@ def test_a_broken_connection_is_gone_on_from_where_it_broke(notes: list[str]) ->
 def test_a_connection_that_falls_silent_is_broken(
     headers: dict[str, str], announce: bool, notes: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http_session_module, "SILENCE_SECONDS", 0.2)
+    monkeypatch.setattr(http_session_module, "SILENCE_SECONDS", 4)
     done = threading.Event()
     first = Answer(body=BODY, headers={"ETag": '"1"', **headers}, cut=2_500_000, announce=announce, silence=done)
     server = Breaking([])

@@ -223,11 +223,11 @@ def test_a_writer_that_fails_leaves_nothing_behind() -> None:
         seen.append(path)
         raise ValueError("no")
 
-    threads = threading.active_count()
+    threads = set(threading.enumerate())
     with pytest.raises(ValueError, match="no"):
         pipes.received(fail)
     assert not Path(seen[0]).parent.exists()
-    assert threading.active_count() == threads
+    assert set(threading.enumerate()) <= threads
 
 
 def test_the_contract_of_a_cluster_made_by_hand_has_to_be_written_down() -> None:

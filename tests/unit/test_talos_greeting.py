@@ -4,8 +4,8 @@ import base64
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Callable, Iterator
+from unittest import mock
 
 import pytest
 import trustme
@@ -63,8 +63,8 @@ def test_one_that_is_not_reached_is_left_alone_at_once(monkeypatch: pytest.Monke
             each.setblocking(False)
             each.connect_ex(at)
         props = {"address": at[0], "endpoint": f"{at[0]}:{at[1]}", "client_configuration": {"caCertificate": AUTHORITY}}
-        began = time.monotonic()
-        assert etcd_members.read(props) == props
-        assert time.monotonic() - began < 5
+        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+            assert etcd_members.read(props) == props
+        assert [call.kwargs["timeout"] for call in connect.call_args_list] == [2]
         for each in waiting:
             each.close()

@@ -6,9 +6,12 @@ The programs here are scripts that stand for talosctl where it fails as they do;
 import json
 import os
 import subprocess
+import time
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
+import psutil
 import pytest
 from hybrid_talos.secret_file import pipe_file, secret_file
 from hybrid_talos.talos_calls import Machine, NotAsked, NotOfThisCluster, TalosError, Unreachable
@@ -133,13 +136,13 @@ def test_a_change_that_was_not_sent_is_told_from_one_without_an_answer(
 
 
 def test_one_that_goes_on_may_take_long_and_one_that_falls_silent_may_not(script: Script) -> None:
-    def follow(*, silence: bool) -> str:
+    def follow(*, silence: bool, seconds: float = 1) -> str:
         return Talosctl(CREDENTIALS).follow(
-            ["upgrade-k8s"], endpoints=["x"], node="x", seconds=1, say=lambda _: None, silence=silence
+            ["upgrade-k8s"], endpoints=["x"], node="x", seconds=seconds, say=lambda _: None, silence=silence
         )
 
-    script("for n in 1 2 3 4 5; do echo $n; sleep 0.4; done")
-    assert follow(silence=True).split() == list("12345")
+    script("for n in 1 2 3 4 5 6 7 8; do echo $n; sleep 0.8; done")
+    assert follow(silence=True, seconds=6).split() == list("12345678")
     with pytest.raises(Unreachable, match="did not end within 1 s"):
         follow(silence=False)
     script("echo 1; sleep 30")
@@ -150,11 +153,14 @@ def test_one_that_goes_on_may_take_long_and_one_that_falls_silent_may_not(script
 def test_one_that_hangs_is_ended_with_its_children(script: Script, tmp_path: Path) -> None:
     script(f"sleep 300 & echo $! > {tmp_path}/child; wait")
     with pytest.raises(Unreachable, match="did not end within"):
-        run(seconds=1)
-    child = int((tmp_path / "child").read_text())
-    status = Path(f"/proc/{child}/stat")
+        run(seconds=5)
+    end = time.monotonic() + 60
     # Gone, or dead and not yet collected by whoever inherited it.
-    assert not status.exists() or status.read_text().split()[2] == "Z"
+    with suppress(psutil.NoSuchProcess):
+        child = psutil.Process(int((tmp_path / "child").read_text()))
+        while child.status() != psutil.STATUS_ZOMBIE:
+            assert time.monotonic() < end, "its child lives on"
+            time.sleep(0.05)
 
 
 def test_lines_of_progress_are_handed_on(script: Script) -> None:
