@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import signal
 from collections.abc import Iterator
 
 import hypothesis
@@ -10,6 +11,10 @@ import pytest
 
 # An output that ends up in a name or a text without having been awaited fails instead of warning.
 os.environ.setdefault("PULUMI_ERROR_OUTPUT_STRING", "true")
+
+# Tests interrupt their children, who would inherit that a shell's commands in the background ignore it.
+if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
+    signal.signal(signal.SIGINT, signal.default_int_handler)
 
 # Tests time nothing: on a busy machine any example may take seconds.
 hypothesis.settings.register_profile("untimed", deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow])

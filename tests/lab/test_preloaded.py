@@ -3,15 +3,18 @@
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import preloaded
 import psutil
 import pytest
 
-WAITS = "import os, time; print(os.getpid()); time.sleep(600)"
+# In short sleeps: Python does not wake for a signal that comes just before one begins.
+WAITS = "import os, time\nprint(os.getpid(), flush=True)\nfor _ in range(6000): time.sleep(0.1)"
 
 
 def start(folder: Path, code: str, verb: str = "up", name: str = "pulumi-language-python-exec", **env: str):
@@ -59,6 +62,26 @@ def test_it_ends_with_the_process_that_was_started(tmp_path: Path, number: signa
     # The pipes end when nobody is left who could write.
     process.communicate(timeout=120)
     assert process.returncode == -number
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_waits_until_it_is_known_who_does_the_work(tmp_path: Path, number: signal.Signals) -> None:
+    """The work begins before the server has said whose it is. Here the test is the server, and signals first."""
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(f"{folder}/server")
+        listener.listen()
+        process = start(tmp_path, "", PRELOADED_SERVER=f"{folder}/server")
+        client, _ = listener.accept()
+    with client, subprocess.Popen([sys.executable, "-c", WAITS], stdout=subprocess.PIPE) as worker:
+        try:
+            said = worker.stdout.readline()
+            process.send_signal(number)
+            client.sendall(said)
+            assert worker.wait(timeout=120) == -number
+        finally:
+            worker.kill()
+        client.sendall(b"%d\n" % worker.returncode)
+        assert process.wait(timeout=120) == -number
 
 
 def test_a_program_whose_end_is_not_heard_of_fails_and_is_not_run_again(tmp_path: Path) -> None:

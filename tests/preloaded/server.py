@@ -88,7 +88,6 @@ def _become(words: list[str], path: list[str], folder: str, env: dict[str, str])
     os.environ.clear()
     os.environ.update(env)
     tempfile.tempdir = None
-    signal.signal(signal.SIGINT, signal.default_int_handler)
     if words[:2] == ["-u", "-m"]:
         sys.argv, sys.path[:] = words[2:], [folder, *path]
         runpy.run_module(words[2], run_name="__main__", alter_sys=True)
@@ -98,5 +97,7 @@ def _become(words: list[str], path: list[str], folder: str, env: dict[str, str])
 
 
 if __name__ == "__main__":
+    # For the forks, from their first moment: a shell starts what runs in the background deaf to it.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     _preload()
     _become(**_attend(_accept(socket.socket(fileno=int(sys.argv[1])))))

@@ -17,7 +17,11 @@ def _stand_in(address: str, words: list[str]) -> None:
     import json  # noqa: PLC0415 - other processes import nothing for this
     import signal  # noqa: PLC0415
     import socket  # noqa: PLC0415
+    import threading  # noqa: PLC0415
 
+    # Held back until it is known whom they are for: the work may have begun by then.
+    signals = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
+    signal.pthread_sigmask(signal.SIG_BLOCK, signals)
     with socket.socket(socket.AF_UNIX) as server, server.makefile("rw") as lines:
         server.connect(address)
         socket.send_fds(server, [b"."], [0, 1, 2])
@@ -25,17 +29,19 @@ def _stand_in(address: str, words: list[str]) -> None:
         print(json.dumps(asked), file=lines, flush=True)
         worker = int(lines.readline())
 
-        def hand_on(number: int, _frame: object) -> None:
+        def hand_on() -> None:
             with contextlib.suppress(ProcessLookupError):
-                os.kill(worker, number)
+                while True:
+                    os.kill(worker, signal.sigwait(signals))
 
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, hand_on)
+        # No handler: Python would not run it for a signal that comes just before the reading begins.
+        threading.Thread(target=hand_on, daemon=True).start()
         status = int(lines.readline())
     if status < 0:
         if status != -signal.SIGKILL:
             signal.signal(-status, signal.SIG_DFL)
-        os.kill(os.getpid(), -status)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, {-status})
+        signal.raise_signal(-status)
     os._exit(status)
 
 
