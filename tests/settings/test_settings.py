@@ -148,7 +148,7 @@ _JSON = st.recursive(
 )  # fmt: skip
 
 
-@settings(max_examples=300, deadline=None, derandomize=True)
+@settings(max_examples=300, derandomize=True)
 @given(data=st.data())
 def test_whatever_stands_in_the_file_the_answer_is_settings_or_a_settings_error(data: st.DataObject) -> None:
     document = read_good(data.draw(st.sampled_from(GOOD)))

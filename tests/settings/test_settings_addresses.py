@@ -59,7 +59,7 @@ def test_everything_that_is_left_out_is_allotted() -> None:
 NAMES = st.sets(st.from_regex(r"[a-z][a-z0-9]{0,6}", fullmatch=True), min_size=1, max_size=5)
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=40)
 @given(NAMES, NAMES, NAMES, st.randoms())
 def test_pools_that_come_and_go_move_no_other(kept: set[str], gone: set[str], new: set[str], random: Any) -> None:
     def state(names: set[str]) -> dict[str, IPv4Network]:

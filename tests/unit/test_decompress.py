@@ -16,7 +16,7 @@ import zstandard
 from hybrid_talos.decompress import unpack
 from hybrid_talos.unpacked import UNPACKED, DamagedStream, Zeros
 from hybrid_talos.xz_blocks import _WHOLE
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from lab import factory_packing
@@ -89,7 +89,6 @@ def test_nothing_packed_is_nothing(name: str) -> None:
 
 
 # A busy machine is no error.
-@settings(deadline=None)
 @given(
     parts=st.lists(
         st.one_of(
@@ -108,7 +107,6 @@ def test_any_data_in_any_cut_comes_out_of_xz(parts: list[bytes], size: int, bloc
     assert out(xz_as_the_factory(data, block), "xz", size, workers) == data
 
 
-@settings(deadline=None)
 @given(data=st.binary(max_size=3000), zeros=st.integers(0, 300_000), size=st.integers(1, 5000))
 def test_any_data_in_any_cut_comes_out_of_the_others(data: bytes, zeros: int, size: int) -> None:
     whole = data + bytes(zeros) + data

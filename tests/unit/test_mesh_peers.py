@@ -18,7 +18,7 @@ from hybrid_talos.wireguard import Interface, Remote, checked_key, client_file
 from hybrid_talos.wireguard_key import WireGuardKeyProvider
 from hybrid_talos.wireguard_key_work import public_key
 from hybrid_talos.work_provider import WorkError
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 from pool_recorder import is_secret, run
 from pulumi.dynamic.dynamic import serialize_provider
@@ -38,7 +38,6 @@ def test_a_public_key_is_derived_as_wireguard_does():
     assert public_key(base64.b64encode(private).decode()) == base64.b64encode(public).decode()
 
 
-@settings(deadline=None)
 @given(st.binary(min_size=0, max_size=40))
 def test_a_key_is_32_bytes(raw):
     text = base64.b64encode(raw).decode()

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from hybrid_talos.parallel import ReadAhead, run_all
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 WAIT = 30
@@ -16,7 +16,6 @@ WAIT = 30
 # -- run_all --------------------------------------------------------------------------------------------------
 
 
-@settings(deadline=None)
 @given(count=st.integers(0, 60), workers=st.integers(1, 9))
 def test_results_come_in_the_order_of_the_jobs(count: int, workers: int) -> None:
     assert run_all((functools.partial(pow, n, 2) for n in range(count)), workers=workers) == [
@@ -94,7 +93,6 @@ def test_an_error_waits_for_what_runs() -> None:
 # -- ReadAhead ------------------------------------------------------------------------------------------------
 
 
-@settings(deadline=None)
 @given(items=st.lists(st.integers()), pieces=st.integers(1, 5))
 def test_what_is_read_ahead_comes_in_order(items: list[int], pieces: int) -> None:
     assert list(ReadAhead(iter(items), pieces=pieces)) == items

@@ -254,7 +254,7 @@ def finished(place):
 BUDGETS = st.sampled_from([(1, 0), (2, 0), (3, 0), (0, 1), (0, 2), (1, 1), (2, 1)])
 
 
-@settings(max_examples=400, deadline=None)
+@settings(max_examples=400)
 @given(
     size=st.integers(0, 6),
     budget=BUDGETS,
@@ -282,7 +282,7 @@ def test_whatever_happens_it_comes_to_its_end_within_its_budget(size, budget, ro
     finished(place)
 
 
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=200)
 @given(seed=st.integers(0, 1 << 30), size=st.integers(1, 5), budget=BUDGETS)
 def test_an_autoscaler_and_evictions_meanwhile_do_not_keep_it_from_its_end(seed, size, budget):
     chance = random.Random(seed)

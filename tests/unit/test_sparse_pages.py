@@ -27,7 +27,6 @@ def pieces(data: bytes, sizes: list[int]) -> Iterator[bytes]:
         at, index = at + size, index + 1
 
 
-@settings(deadline=None)
 @given(parts=PARTS, sizes=st.lists(st.integers(1, 150_000), min_size=1, max_size=4))
 def test_the_cut_of_the_image_does_not_matter(parts: list[bytes], sizes: list[int]) -> None:
     disk = b"".join(parts)
@@ -71,7 +70,7 @@ def test_gaps_make_little_of_what_is_sent() -> None:
     assert len(pages) < 900
 
 
-@settings(deadline=None, max_examples=25)
+@settings(max_examples=25)
 @given(
     sizes=st.lists(st.integers(1, 70_000), min_size=1, max_size=4),
     tail=st.integers(0, 3),

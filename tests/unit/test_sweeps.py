@@ -116,23 +116,15 @@ def test_a_slow_cloud_excuses_no_failure(tmp_path: Path, monkeypatch: pytest.Mon
     assert bench.met == faults[:2]
 
 
-def test_edits_say_whose_machines_may_go() -> None:
-    settings = configuration("hybrid")["config"]["hybrid-talos:settings"]
-    for edit in EDITS:
+def test_edits_always_change_something_and_say_whose_machines_may_go() -> None:
+    settings, source = configuration("hybrid")["config"]["hybrid-talos:settings"], Random(1)
+    for edit in EDITS * 50:
         before = deepcopy(settings)
-        touched = edit(Random(1), settings)
+        touched = edit(source, settings)
         assert settings != before, edit.__name__
         load("hybrid", deepcopy(settings))
         gone = {f"azure-{pool['name']}-" for pool in before["azure"]["pools"] if pool not in settings["azure"]["pools"]}
         assert set(touched.gone) <= gone | {f"aliyun-{pool['name']}-" for pool in before["aliyun"]["pools"]}
-
-
-def test_an_edit_changes_something_however_often_it_is_made() -> None:
-    settings, source = configuration("hybrid")["config"]["hybrid-talos:settings"], Random(1)
-    for edit in EDITS * 50:
-        before = deepcopy(settings)
-        edit(source, settings)
-        assert settings != before, edit.__name__
 
 
 @pytest.mark.parametrize("seen_in", ["plan", "clouds"])
