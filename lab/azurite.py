@@ -1,7 +1,6 @@
 """Azurite as a server of its own on loopback: the real page-blob protocol, without an account."""
 
-import contextlib
-import socket
+import re
 import subprocess
 import tempfile
 import time
@@ -53,17 +52,18 @@ def azurite(
     It ends with this process, however that ends.
     """
     with tempfile.TemporaryDirectory(prefix="azurite-") as made, (Path(made) / "log").open("w+") as log:
-        place, port = folder or Path(made), _free_port()
+        place = folder or Path(made)
         command = [
             *(str(tools.node), "--require", str(PINS / "with-parent.cjs"), str(tools.azurite)),
-            *("--blobHost", "127.0.0.1", "--blobPort", str(port), "--location", str(place)),
+            # It takes seconds to start, in which another process could take a port that was picked for it.
+            *("--blobHost", "127.0.0.1", "--blobPort", "0", "--location", str(place)),
             # The clients' versions of the API are newer than it knows; it reports home unless told not to.
             *("--silent", "--skipApiVersionCheck", "--disableTelemetry"),
             *options,
         ]
         process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.PIPE)
         try:
-            _wait(process, port, log.name)
+            port = _port(process, Path(log.name))
             yield Azurite(f"{scheme}://127.0.0.1:{port}/{ACCOUNT}", place)
         finally:
             process.terminate()
@@ -76,16 +76,11 @@ def azurite(
                 process.stdin.close()
 
 
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
-def _wait(process: subprocess.Popen[bytes], port: int, log: str) -> None:
+def _port(process: subprocess.Popen[bytes], log: Path) -> int:
+    """Wait until it says where it listens."""
     end = time.monotonic() + _START_SECONDS
     while process.poll() is None and time.monotonic() < end:
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
-            return
+        if said := re.search(r"successfully listens on https?://127\.0\.0\.1:(\d+)\n", log.read_text()):
+            return int(said[1])
         time.sleep(0.05)
-    raise RuntimeError(f"Azurite did not start:\n{Path(log).read_text()[-2000:]}")
+    raise RuntimeError(f"Azurite did not start:\n{log.read_text()[-2000:]}")
