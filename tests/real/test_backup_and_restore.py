@@ -222,7 +222,7 @@ def test_a_restore_that_is_killed_is_gone_on_with(
     restored = [etcd for etcd in cluster.nodes.etcds() if etcd.origin]
     assert len(restored) == 1
     assert sum(recoveries(cluster).values()) == 1
-    assert not list(Path("/dev/shm").glob("hybrid-talos-*"))
+    assert [path for path in (tmp_path / "temporary").rglob("*") if path.is_file() and path.stat().st_size] == []
 
 
 @pytest.mark.parametrize("kind", ["lose", "die"])
