@@ -142,7 +142,9 @@ class TestHybrid:
         cluster = re.compile(r"HAControlPlane\$|NetworkMesh\$|TalosCloudController\$")
         parts = {found["urn"]: found["created"] for found in hybrid.state() if cluster.search(found["urn"])}
         (pool,) = [found for found in hybrid.state() if found["urn"].endswith("AzureWorkerPool::azure-workers")]
-        assert max(parts.values()) < made["azure-workers-scale-set"]
+        # But for the watch of the certificates, which only warns, and which nothing waits for.
+        needed = [created for urn, created in parts.items() if ":CertificateWatch::" not in urn]
+        assert max(needed) < made["azure-workers-scale-set"]
         assert len(parts.keys() & set(pool["dependencies"])) < 5
         assert last("VirtualMachineScaleSet") < first("Deployment", "autoscaler-azure")
         assert last("ScalingConfiguration") < first("Deployment", "autoscaler-aliyun")
