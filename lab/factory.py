@@ -30,7 +30,7 @@ _RANGE = re.compile(r"bytes=(\d*)-(\d*)")
 _BLOCK = 1 << 20
 _BODY_LIMIT = 1 << 20
 _CORRUPTED = 64
-_PAUSE = 4.0
+_PAUSE = 10.0
 
 _TYPES = {
     ".xz": "application/x-xz",

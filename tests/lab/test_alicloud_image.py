@@ -36,13 +36,15 @@ def aliyun(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Aliyun]:
 
 
 @pytest.fixture
-def sent(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+def sent(aliyun: Aliyun, monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """The numbers of the parts that OSS took in."""
     numbers: list[int] = []
     add = Store.add_part
 
     def counted(store: Store, id: str, number: int, source: Path) -> Any:
-        numbers.append(number)
+        # A call that was held in an earlier test goes on when its time is over.
+        if store.world is aliyun.world:
+            numbers.append(number)
         return add(store, id, number, source)
 
     monkeypatch.setattr(Store, "add_part", counted)
@@ -232,7 +234,7 @@ def struck(aliyun: Aliyun) -> bool:
 
 def test_the_parts_of_a_run_that_was_killed_are_not_sent_again(aliyun: Aliyun, sent: list[int]) -> None:
     # The last of them hangs in OSS, which has the others by then.
-    aliyun.world.plan_fault("update", "BucketObject", "slow", nth=4, seconds=30)
+    aliyun.world.plan_fault("update", "BucketObject", "slow", nth=4, seconds=600)
     killed(aliyun, aliyun.image(), lambda: struck(aliyun) and len(parts(aliyun)) == 3)
     before, there = list(sent), parts(aliyun)
     assert aliyun.images() == []
@@ -256,7 +258,7 @@ def test_a_part_of_other_content_is_sent_again(aliyun: Aliyun, sent: list[int]) 
 
 def test_a_run_that_was_killed_after_the_upload_imports_what_is_there(aliyun: Aliyun) -> None:
     aliyun.world.plan_fault("read", "ImageImport", "slow", nth=2, seconds=0)
-    aliyun.world.plan_fault("create", "ImageImport", "slow", seconds=30)
+    aliyun.world.plan_fault("create", "ImageImport", "slow", seconds=600)
     killed(aliyun, aliyun.image(), lambda: struck(aliyun) and aliyun.left() == [KEY])
     assert aliyun.images() == []
     aliyun_custom_image.create(aliyun.image())
@@ -272,7 +274,7 @@ def test_an_object_that_is_not_the_image_is_written_anew(aliyun: Aliyun) -> None
 
 
 def test_a_run_that_was_killed_between_import_and_removal_removes_the_object(aliyun: Aliyun) -> None:
-    aliyun.world.plan_fault("delete", "BucketObject", "slow", seconds=30)
+    aliyun.world.plan_fault("delete", "BucketObject", "slow", seconds=600)
     killed(aliyun, aliyun.image(), lambda: struck(aliyun) and aliyun.names() == [NAME])
     assert aliyun.left() == [KEY]
     aliyun_custom_image.create(aliyun.image())

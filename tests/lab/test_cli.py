@@ -44,7 +44,8 @@ if os.environ.get("WAIT") and "init" not in sys.argv:
     signal.signal(signal.SIGINT, stop)
     signal.signal(signal.SIGTERM, stop)
     open(log + ".ready", "w").close()
-    time.sleep(300)
+    for _ in range(3000):  # Python does not wake for a signal that comes just before a sleep begins
+        time.sleep(0.1)
 if os.environ.get("DIES"):
     os.kill(os.getpid(), signal.SIGKILL)
 sys.exit(int(os.environ.get("STATUS", "0")))

@@ -81,9 +81,10 @@ def test_process_arguments_hold_no_secret(up: Lab, planted: dict[str, list[bytes
         stderr=subprocess.DEVNULL,
     )
     while process.poll() is None:
-        for path in Path("/proc").glob("[0-9]*/cmdline"):
+        # No glob: it fails at a process that is just ending.
+        for pid in filter(str.isdigit, os.listdir("/proc")):
             try:
-                seen.add(path.read_bytes())
+                seen.add(Path("/proc", pid, "cmdline").read_bytes())
             except OSError:
                 continue
     assert process.returncode == 0

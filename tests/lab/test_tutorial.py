@@ -19,6 +19,7 @@ LEFT_OUT = (
     ".cache",
     "build",
     "dist",
+    ".hypothesis",
     ".mypy_cache",
     ".ruff_cache",
     ".pytest_cache",

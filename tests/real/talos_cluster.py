@@ -106,7 +106,10 @@ class Cluster:
         for name in names:
             hostname = {"apiVersion": "v1alpha1", "kind": "HostnameConfig", "auto": "off", "hostname": name}
             words = ("--insecure", "-f", self.config(name), "-p", json.dumps(hostname))
-            self.do("apply-config", *words, nodes=[name])
+            before = self.nodes.node(name).counts["applies"]
+            done = self.run("apply-config", *words, nodes=[name])
+            # A quick machine on a busy host may be gone before its answer is out.
+            assert done.code == 0 or self.nodes.node(name).counts["applies"] > before, done.text
 
     def wait(self, phase: str, *names: str) -> None:
         """Wait until nodes are in a phase and their network answers."""

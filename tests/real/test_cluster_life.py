@@ -324,7 +324,9 @@ def test_a_member_that_got_no_vote_joins_anew_before_another_reboots(
 def test_a_machine_reboots_into_its_configuration_once(cluster: Cluster, shared: dict[str, Any]) -> None:
     worker = machine(cluster, "worker-1")
     before = cluster.nodes.node("worker-1")
-    with life_props.cluster_of({**shared, **worker}, alone=False) as known:
+    with life_props.cluster_of({**shared, **worker}, alone=False) as hasty:
+        # A machine that has not rebooted after so long is asked again.
+        known = replace(hasty, limits=replace(hasty.limits, lost=60))
         files = "machine: {files: [{content: x, path: /var/x, permissions: 0o600, op: create}]}"
         coming = [known.talos.configuration(Machine.of(worker)), "", files]
         change_gate.restart(known, Machine.of(worker), coming)

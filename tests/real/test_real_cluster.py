@@ -88,8 +88,8 @@ class TestCluster:
     def test_it_runs_on_control_planes_alone(self, lab: RealLab, api: Api) -> None:
         pods = api.items(f"{KUBE_SYSTEM}/pods", labelSelector="app.kubernetes.io/part-of=hybrid-talos")
         placed = {(pod["metadata"]["labels"]["app.kubernetes.io/name"], pod["spec"].get("nodeName")) for pod in pods}
-        # The collector's too, when it is just its time.
-        assert placed - {("node-collector", "cp-1")} == {
+        # The collector's too, when it is just its time; it may not have its place yet.
+        assert placed - {("node-collector", "cp-1"), ("node-collector", None)} == {
             ("cluster-autoscaler", "cp-1"),
             ("talos-cloud-controller-manager", "cp-1"),
         }

@@ -45,6 +45,9 @@ def test_a_right_that_was_taken_is_found(cluster: Cluster, api: Api) -> None:
     rules = [rule for rule in role["rules"] if "storage.k8s.io" not in rule["apiGroups"]]
     try:
         api.call("PUT", ROLE, {**role, "rules": rules})
+        # The authorizer learns of it a moment later.
+        autoscaler = cluster.account("kube-system", "demo-azure")
+        wait_for("the loss", lambda: not rights.may(autoscaler, "list", "storage.k8s.io/volumeattachments"))
         found = looked(cluster)
     finally:
         api.merge(ROLE, {"rules": role["rules"]})

@@ -164,6 +164,7 @@ def test_configs_are_applied_in_the_mode_that_talos_would_choose(cluster: Cluste
 
 def test_talos_reboots_for_no_config_from_1_14_on(cluster: Cluster) -> None:
     image = "ghcr.io/siderolabs/installer:v1.14.0"
+    cluster.nodes.timings(**SLOW)
     cluster.do("upgrade", "--image", image, "--drain=false", nodes=["worker-1"])
     before = cluster.nodes.node("worker-1")
     files = "machine: {files: [{content: x, path: /var/x, permissions: 0o600, op: create}]}"

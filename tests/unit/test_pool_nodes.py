@@ -1,6 +1,7 @@
 """What a roll does to Nodes and to its Lease, on an API that keeps them in memory."""
 
 import copy
+import threading
 import time
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
@@ -102,19 +103,22 @@ class Leases:
 
     def __init__(self):
         self.lease, self.version = None, 0
+        self._alone = threading.Lock()
 
     def read_namespaced_lease(self, *_, **__):
         if self.lease is None:
             raise ApiException(status=404)
-        return copy.deepcopy(self.lease)
+        with self._alone:
+            return copy.deepcopy(self.lease)
 
     def create_namespaced_lease(self, _namespace, body, **_):
         return self._write(body)
 
     def replace_namespaced_lease(self, _name, _namespace, body, **_):
-        if body.metadata.resource_version != str(self.version):
-            raise ApiException(status=409)
-        return self._write(body)
+        with self._alone:
+            if body.metadata.resource_version != str(self.version):
+                raise ApiException(status=409)
+            return self._write(body)
 
     def _write(self, body):
         self.version += 1

@@ -344,7 +344,8 @@ def test_a_key_is_found_in_every_spelling(planted: str, data: bytes) -> None:
 def test_a_watcher_that_has_died_is_no_proof(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with secrets.Watch(tmp_path) as watch:
         pass
-    assert list(watch.files.values()) == [secrets._PROOF]
+    # It may have seen the file before anything was in it, too.
+    assert set(watch.files.values()) - {b""} == {secrets._PROOF}
     monkeypatch.setattr(secrets, "_PATIENCE", 0.0)
     dead = secrets.Watch(tmp_path)
     dead.__enter__()
