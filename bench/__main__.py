@@ -44,7 +44,7 @@ def anew(parts: Iterable[Part]) -> None:
 
 @app.command()
 def again(
-    parts: Annotated[list[Part], typer.Argument(help="Which, of those below.")],
+    parts: Annotated[list[Part], typer.Argument(help=f"Of {', '.join(Part)}.")],
 ) -> None:
     """Run some of the benchmarks as they are set up, and bring docs/figures.md up to date with them."""
     anew(parts)
@@ -84,13 +84,16 @@ def scale(
 @app.command()
 def images(
     size: Annotated[int, typer.Option(min=1, help="Size of the disk in GiB, for the times.")] = 2,
-    data: Annotated[int, typer.Option(min=1, help="MiB of it that are not zero, about.")] = 300,
+    data: Annotated[int, typer.Option(min=1, help="MiB of it that are not zero, about; half at most.")] = 300,
     rounds: Annotated[int, typer.Option(min=1, help="How often each is timed.")] = 3,
     memory_size: Annotated[int, typer.Option(min=0, help="Size of the disk in GiB, for the memory; 0: none.")] = 11,
 ) -> list[Figure]:
     """Measure the upload of an image against the tools that do it by hand."""
     from . import images as measured
 
+    most = min(size, memory_size or size) * 1024 // 2
+    if data > most:
+        raise typer.BadParameter(f"expected at most {most}, which is half of the smallest disk", param_hint="--data")
     return measured.run(Console(), size=size, data=data, rounds=rounds, memory_size=memory_size)
 
 

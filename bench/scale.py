@@ -208,7 +208,10 @@ def measure(console: Console, series: Mapping[tuple[Size, ...], int], rounds: in
     found: dict[Size, list[Preview]] = defaultdict(list)
     for count in range(1, rounds + 1):
         for sizes, times in series.items():
-            with console.status(f"round {count} of {rounds}: {'; '.join(map(str, sizes))}"):
+            doing = f"round {count} of {rounds}: {'; '.join(map(str, sizes))}"
+            if not console.is_terminal:  # a log shows no status
+                console.print(doing)
+            with console.status(doing):
                 for size, one in side_by_side(sizes, times).items():
                     found[size].append(one)
         console.print(f"round {count} of {rounds} is measured")

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Annotated
 
 import typer
+import yaml
 from pydantic import TypeAdapter, ValidationError
 
 from .outcome import Outcome
@@ -151,6 +152,18 @@ def faults(
         _end(lambda: run(planned, journal, jobs))
 
 
+def _written_down(file: Path | None) -> Path | None:
+    """Refuse a file that is not in the form in which a run keeps settings."""
+    if file is not None:
+        try:
+            content = yaml.safe_load(file.read_bytes())
+        except yaml.YAMLError:
+            content = None
+        if not isinstance(content, dict) or not {"stack", "settings"} <= content.keys():
+            raise typer.BadParameter("expected YAML with the keys stack and settings, as in tests/settings/good")
+    return file
+
+
 @app.command()
 def inputs(
     seed: Seed = 1,
@@ -159,7 +172,12 @@ def inputs(
     ] = 300,
     file: Annotated[
         Path | None,
-        typer.Option(exists=True, dir_okay=False, help="Just these settings, as a run has written them down."),
+        typer.Option(
+            exists=True,
+            dir_okay=False,
+            callback=_written_down,
+            help="Just these settings, as a run has written them down.",
+        ),
     ] = None,
 ) -> None:
     """Change good settings at random: they either plan, or are refused in one message."""

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 from rich.console import Console
+from typer.testing import CliRunner
 
 from bench import __main__ as program
 from bench import environment, images, report, scale
@@ -144,3 +145,9 @@ def test_a_preview_that_fails_ends_those_beside_it(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(scale, "once", once)
     with pytest.raises(SystemExit, match="it failed"):
         scale.side_by_side((scale.Size(1, 3, 2), scale.Size(9, 3, 2)), 1)
+
+
+@pytest.mark.parametrize("words", [["--size", "1"], ["--memory-size", "1"]])
+def test_more_data_than_a_disk_takes_is_refused(words: list[str]) -> None:
+    ended = CliRunner().invoke(program.app, ["images", "--data", "513", *words])
+    assert (ended.exit_code, "512" in ended.output) == (2, True), ended.exception

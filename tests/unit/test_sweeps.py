@@ -17,6 +17,7 @@ from types import SimpleNamespace
 
 import pytest
 import typer
+from typer.testing import CliRunner
 
 from lab.azure import blob_store
 from lab.process_tree import kill_tree, tree
@@ -24,7 +25,7 @@ from lab.world import LostAnswer, World
 from stacks import COMPOSITIONS
 from stacks.settings import load
 from sweeps import helpers, injection, inputs, interrupted, runs, secrets, updates
-from sweeps.__main__ import _end
+from sweeps.__main__ import _end, app
 from sweeps.compositions import BY_OURS, configuration, kinds, kinds_met, steps
 from sweeps.faults import ACTIONS, INVOKES, NOBODY, OPERATIONS, WAYS, Ended, matching, rounds, run
 from sweeps.injection import VICTIMS, Fault
@@ -372,3 +373,10 @@ def test_a_program_that_refuses_all_but_the_good_files_does_not_survive(
     good = len(inputs._FILES)
     assert inputs.run(1, 10) == Outcome("inputs", good + 10, good + 8)
     assert inputs.again(Path(capsys.readouterr().out.split("--file ")[1].split()[0])) == Outcome("inputs", 1, 0)
+
+
+@pytest.mark.parametrize("content", [b"config: {}", b"*no yaml", b"", b"\xff\x00"])
+def test_a_file_that_no_run_has_written_is_refused(tmp_path: Path, content: bytes) -> None:
+    (tmp_path / "other.yaml").write_bytes(content)
+    ended = CliRunner().invoke(app, ["inputs", "--file", str(tmp_path / "other.yaml")])
+    assert (ended.exit_code, "YAML" in ended.output) == (2, True), ended.exception
