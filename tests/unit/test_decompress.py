@@ -88,7 +88,6 @@ def test_nothing_packed_is_nothing(name: str) -> None:
     assert out(pack(b""), kind) == b""
 
 
-# A busy machine is no error.
 @given(
     parts=st.lists(
         st.one_of(
