@@ -97,7 +97,5 @@ def _become(words: list[str], path: list[str], folder: str, env: dict[str, str])
 
 
 if __name__ == "__main__":
-    # For the forks, from their first moment: a shell starts what runs in the background deaf to it.
-    signal.signal(signal.SIGINT, signal.default_int_handler)
     _preload()
     _become(**_attend(_accept(socket.socket(fileno=int(sys.argv[1])))))
