@@ -128,11 +128,13 @@ def test_a_pool_stays_in_its_vpc(pools: Pools) -> None:
 
 
 def test_a_pool_under_another_name_needs_vswitches_of_its_own(pools: Pools) -> None:
-    refused = pools.with_(aliyun={"aliyun-crew": PRIVATE, "aliyun-second": SECOND}).run("preview", code=None)
+    # One zone: of two that are taken, the engine ends at whichever is refused first.
+    crew = {**PRIVATE, "zones": {"cn-hangzhou-h": "10.3.0.0/24"}}
+    refused = pools.with_(aliyun={"aliyun-crew": crew, "aliyun-second": SECOND}).run("preview", code=None)
     assert refused.code != 0
-    # Both ranges are taken, and the engine ends at the first that is refused.
-    taken = r"'aliyun-crew': zones\.cn-hangzhou-(h: 10\.3\.0|i: 10\.3\.1)\.0/24 is taken: pool-aliyun-first-"
-    assert re.search(f"AliyunWorkerPool {taken}", refused.text), refused.text
+    assert (
+        "AliyunWorkerPool 'aliyun-crew': zones.cn-hangzhou-h: 10.3.0.0/24 is taken: pool-aliyun-first-" in refused.text
+    )
 
 
 def test_a_zone_that_comes_first_leaves_the_gateway_where_it_is(pools: Pools) -> None:
